@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.admin.query.DeletedResource;
-import io.argosy.cli.connection.ClusterConnectionOptions;
+import io.argosy.cli.Run;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.proto.v1.AdminCode;
@@ -24,29 +24,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
-/** {@code --timeout} is taken once, in whichever way replicas are silent. Time is virtual, and no channel connects. */
+/** Requests stay within {@code --timeout}, however replicas fail. Time is simulated, and no channel connects. */
 final class AdminClientTest {
 
     private static final Duration TIMEOUT = Duration.ofHours(1);
 
     private enum State {
-        WELL,
-        /** Takes no connection, and refuses none. */
+        HEALTHY,
+        /** Neither accepts nor rejects connections. */
         FROZEN,
-        /** Takes a connection in the last moment, and answers no call. */
-        MUTE,
-        /** Says after a third of the timeout that it cannot be reached. */
-        FAR
-    }
-
-    @Command(name = "asking")
-    private static final class StubCommand {
-        @Mixin
-        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
+        /** Accepts a connection at the last moment, and never responds. */
+        UNRESPONSIVE,
+        /** Fails to connect after a third of the timeout. */
+        UNREACHABLE
     }
 
     private final AtomicLong nanos = new AtomicLong();
@@ -72,12 +63,12 @@ final class AdminClientTest {
             State state = requireNonNull(states.get(address));
             nanos.addAndGet(
                     switch (state) {
-                        case WELL -> 0;
+                        case HEALTHY -> 0;
                         case FROZEN -> time.toNanos();
-                        case MUTE -> time.toNanos() - 1;
-                        case FAR -> Math.min(time.toNanos(), TIMEOUT.toNanos() / 3);
+                        case UNRESPONSIVE -> time.toNanos() - 1;
+                        case UNREACHABLE -> Math.min(time.toNanos(), TIMEOUT.toNanos() / 3);
                     });
-            if (state == State.FROZEN || state == State.FAR) {
+            if (state == State.FROZEN || state == State.UNREACHABLE) {
                 throw toCommandFailure(address, Status.UNAVAILABLE);
             }
             return ManagedChannelBuilder.forTarget(address).usePlaintext().build();
@@ -100,20 +91,19 @@ final class AdminClientTest {
     };
 
     private DescribeReplicaResponse call(AdminBlockingStub stub) {
-        if (states.get(stub.getChannel().authority()) == State.WELL) {
+        if (states.get(stub.getChannel().authority()) == State.HEALTHY) {
             return DescribeReplicaResponse.getDefaultInstance();
         }
         nanos.addAndGet(requireNonNull(stub.getCallOptions().getDeadline()).timeRemaining(TimeUnit.NANOSECONDS));
         throw Status.DEADLINE_EXCEEDED.asRuntimeException();
     }
 
-    /** The first one leads. */
+    /** The first replica is the leader. */
     private AdminClient admin(State... replicas) {
         nanos.set(0);
         IntStream.range(0, replicas.length).forEach(i -> states.put("127.0.0.1:" + (i + 1), replicas[i]));
-        StubCommand asking = new StubCommand();
-        new CommandLine(asking).parseArgs("-o", "json");
-        return new AdminClient(asking.connection.config(), TIMEOUT, transport, Optional.empty(), nanos::get);
+        return new AdminClient(
+                Run.connectionOptions("-o json").config(), TIMEOUT, transport, Optional.empty(), nanos::get);
     }
 
     @Test
@@ -122,7 +112,7 @@ final class AdminClientTest {
         response.getStatusBuilder()
                 .setCode(AdminCode.ADMIN_CODE_FAILED_PRECONDITION)
                 .setUnsupported(true);
-        try (AdminClient admin = admin(State.WELL, State.WELL, State.WELL)) {
+        try (AdminClient admin = admin(State.HEALTHY, State.HEALTHY, State.HEALTHY)) {
             assertThatThrownBy(() -> admin.request(group, stub -> response.build()))
                     .matches(thrown -> thrown instanceof CommandFailure failure
                             && failure.isUnsupported()
@@ -152,14 +142,14 @@ final class AdminClientTest {
                 admin -> admin.requestAt("127.0.0.1:1", this::call),
                 admin -> admin.withRetries(() -> admin.requestAt("127.0.0.1:1", this::call)),
                 admin -> admin.withRetries(() -> admin.request(group, this::call)));
-        for (State state : List.of(State.FROZEN, State.MUTE, State.FAR)) {
+        for (State state : List.of(State.FROZEN, State.UNRESPONSIVE, State.UNREACHABLE)) {
             for (Consumer<AdminClient> request : requests) {
                 try (AdminClient admin = admin(state, state, state)) {
                     assertThatThrownBy(() -> request.accept(admin)).hasMessageContaining("is silent");
                 }
 
                 assertThat(elapsed())
-                        .as(state + ", question " + requests.indexOf(request))
+                        .as(state + ", request " + requests.indexOf(request))
                         .isLessThanOrEqualTo(TIMEOUT.plusSeconds(2));
             }
         }
@@ -167,7 +157,7 @@ final class AdminClientTest {
 
     @Test
     void frozenLeaderDelaysARequestOnlyOnceAndLeavesTimeForOtherReplicas() {
-        try (AdminClient admin = admin(State.FROZEN, State.FROZEN, State.WELL)) {
+        try (AdminClient admin = admin(State.FROZEN, State.FROZEN, State.HEALTHY)) {
             for (int i = 0; i < 5; i++) {
                 assertThat(admin.request(group, this::call)).isNotNull();
             }
@@ -178,14 +168,14 @@ final class AdminClientTest {
 
     @Test
     void unresponsiveReplicaGetsAShortTimeoutUntilItRecovers() {
-        try (AdminClient admin = admin(State.FROZEN, State.WELL, State.WELL)) {
+        try (AdminClient admin = admin(State.FROZEN, State.HEALTHY, State.HEALTHY)) {
             assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
                     .isEmpty();
             assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
                     .isEmpty();
             assertThat(elapsed()).isEqualTo(TIMEOUT.plus(TIMEOUT.dividedBy(5)));
 
-            states.put("127.0.0.1:1", State.WELL);
+            states.put("127.0.0.1:1", State.HEALTHY);
             assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
                     .isPresent();
         }

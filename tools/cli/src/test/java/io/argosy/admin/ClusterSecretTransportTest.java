@@ -35,7 +35,7 @@ final class ClusterSecretTransportTest {
     @TempDir
     private Path directory;
 
-    /** Brokers that are older than access control have none; of those that are silent, nothing is known. */
+    /** A broker that predates access control has no users, but an unresponsive broker may have some. */
     @Test
     void unsupportedRpcIsDistinguishedFromAnUnresponsiveBroker() throws IOException {
         ClusterSecretTransport transport = new ClusterSecretTransport(
@@ -76,7 +76,7 @@ final class ClusterSecretTransportTest {
                 .shutdownNow();
     }
 
-    /** The secret is right, and the operator must not look there. */
+    /** The secret is correct, so the error must not mention it. */
     @Test
     void hostnameMismatchIsDistinguishedFromAWrongSecret() throws Exception {
         Host.assumeLinux("the loopback address 127.0.0.2");

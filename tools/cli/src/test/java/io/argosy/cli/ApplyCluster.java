@@ -1,12 +1,11 @@
 package io.argosy.cli;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.raft.RaftConfig;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,11 +32,8 @@ abstract class ApplyCluster extends GrowingCluster {
     @BeforeAll
     final void switchAccessControlOn() throws IOException {
         Files.writeString(directory.resolve(KEY_FILE), "the-secret-of-all-test-users");
-        apply(
-                0,
-                OPERATOR,
-                "{cluster: {access: on}, users: {root: {superuser: true, secret-from: user.secret}}}",
-                "--force");
+        String file = "{cluster: {access: on}, users: {root: {superuser: true, secret-from: user.secret}}}";
+        apply(0, OPERATOR, file, "--force");
     }
 
     final String endpoint() {
@@ -48,36 +44,24 @@ abstract class ApplyCluster extends GrowingCluster {
     final String[] args(String user, String line, String... more) {
         List<String> login = user.equals(OPERATOR)
                 ? List.of("--secret-file", secret.toString())
-                : List.of(
-                        "--user",
-                        user,
-                        "--user-secret-file",
-                        directory.resolve(KEY_FILE).toString());
+                : List.of("--user", user, "--user-secret-file=" + directory.resolve(KEY_FILE));
         return Stream.of(List.of(line.strip().split(" ", -1)), List.of(more), login, List.of("-e", endpoint()))
                 .flatMap(List::stream)
                 .toArray(String[]::new);
     }
 
     final String[] applyArgs(String user, String file, String options) throws IOException {
-        return args(
-                user,
-                "apply " + options,
-                "-f",
-                Files.writeString(directory.resolve("cluster.yaml"), file).toString());
+        Path path = Files.writeString(directory.resolve("cluster.yaml"), file);
+        return args(user, "apply " + options, "-f", path.toString());
     }
 
     /** Applies the file, and requires the exit code. */
     final Run apply(int code, String user, String file, String options) throws IOException {
-        return assertExitCode(code, Run.of(applyArgs(user, file, options)));
+        return Run.of(applyArgs(user, file, options)).assertExitCode(code);
     }
 
     final Run runAs(String user, String line) {
-        return assertExitCode(0, Run.of(args(user, line)));
-    }
-
-    static Run assertExitCode(int code, Run run) {
-        assertThat(run.code()).as("%s", run).isEqualTo(code);
-        return run;
+        return Run.of(args(user, line)).assertSucceeded();
     }
 
     final ObjectNode export() throws IOException {

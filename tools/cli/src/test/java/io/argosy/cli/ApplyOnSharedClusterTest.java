@@ -39,8 +39,8 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         apply(0, "full", file.replace('4', '5'), "");
         String renamed = file.replace("%a", "%b");
 
-        assertThat(apply(CliExitCodes.REJECTED, "full", renamed, "--dry-run").err())
-                .contains(
+        apply(CliExitCodes.REJECTED, "full", renamed, "--dry-run")
+                .assertErrContains(
                         "nothing was changed", "topic full%b: a reserve of 1MiB does not fit", "has reached its quota");
         assertThat(apply(0, "full", renamed, PRUNE).out())
                 .containsSubsequence("- topic full%a", "- group full%a", "+ topic full%b", "+ group full%b")
@@ -71,12 +71,11 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         Runnable send = () -> runAs("root", "produce live%sent -m now --queue 299");
         send.run();
 
-        Run run = assertExitCode(
-                CliExitCodes.PARTIAL, Run.interleaved("still sending", send, applyArgs("live", "{topics: {}}", PRUNE)));
+        Run run = Run.interleaved("still sending", send, applyArgs("live", "{topics: {}}", PRUNE))
+                .assertExitCode(CliExitCodes.PARTIAL);
 
-        assertThat(run.out()).contains("- topic live%idle", "1 change applied");
-        assertThat(run.err())
-                .contains("live%sent, because a producer", "live%delayed, because it has delayed messages");
+        run.assertOutContains("- topic live%idle", "1 change applied");
+        run.assertErrContains("live%sent, because a producer", "live%delayed, because it has delayed messages");
     }
 
     @Test
@@ -90,7 +89,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
                 SimpleConsumer consumer = simpleConsumer(client, "foreign", "read%events", Duration.ofMillis(10))) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
-                assertThat(runAs(OPERATOR, "client list -o json").out()).contains("read%events");
+                runAs(OPERATOR, "client list -o json").assertOutContains("read%events");
             });
 
             assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE)
@@ -119,13 +118,12 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         runAs("hint", "topic create hint%copy");
         for (String body : List.of("-m x", "--count 2")) {
             runAs("hint", "topic delete hint%copy --yes");
-            assertThat(runAs("hint", "produce copy --namespace hint " + body).err())
-                    .contains("undelete --replace hint%copy");
+            runAs("hint", "produce copy --namespace hint " + body).assertErrContains("undelete --replace hint%copy");
         }
     }
 
     private String runRejected(String line) {
-        return assertExitCode(CliExitCodes.REJECTED, Run.of(args("hint", line))).err();
+        return Run.of(args("hint", line)).assertExitCode(CliExitCodes.REJECTED).err();
     }
 
     @Test
@@ -147,21 +145,20 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         String group = "group undelete --replace undo%g";
         assertThat(apply(0, "undo", file, "").err()).doesNotContain("undelete");
         runAs("root", "produce undo%t -m kept");
-        assertExitCode(
-                0,
-                Run.interleaved(
+        Run.interleaved(
                         "still sending",
                         () -> brokers.values().forEach(broker -> broker.advanceTime(Duration.ofMinutes(1))),
-                        applyArgs("undo", "{topics: {}, groups: {}}", PRUNE)));
+                        applyArgs("undo", "{topics: {}, groups: {}}", PRUNE))
+                .assertSucceeded();
 
-        assertThat(apply(0, "undo", file, "--dry-run").err()).contains(topic, group);
+        apply(0, "undo", file, "--dry-run").assertErrContains(topic, group);
         assertThat(apply(0, "undo", file, "").err()).containsOnlyOnce(topic).containsOnlyOnce(group);
-        assertThat(runAs("undo", topic).out()).contains("restored with 1 message");
+        runAs("undo", topic).assertOutContains("restored with 1 message");
         runAs("undo", group);
 
         apply(0, "undo", "{topics: {}, groups: {}}", PRUNE);
-        assertThat(runAs("undo", "topic create undo%t --broker-group g2").err()).contains(topic);
-        assertThat(runAs("undo", "group create undo%g").err()).contains(group);
+        runAs("undo", "topic create undo%t --broker-group g2").assertErrContains(topic);
+        runAs("undo", "group create undo%g").assertErrContains(group);
     }
 
     @Test
@@ -170,7 +167,8 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         String file = "{topics: {first: {}, raced: {retention: 7d}}, groups: {raced: {attempts: 20}}}";
         Runnable application = () -> List.of("topic", "group").forEach(kind -> runAs("root", kind + " create raced"));
 
-        assertExitCode(0, Run.interleaved("+ topic first", application, applyArgs(OPERATOR, file, "")));
+        Run.interleaved("+ topic first", application, applyArgs(OPERATOR, file, ""))
+                .assertSucceeded();
 
         apply(0, OPERATOR, file, "--check");
     }
@@ -194,8 +192,6 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @Test
     @LongRun
     void namespaceThatNoTopicCouldUseIsRejected() throws IOException {
-        assertThat(apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "")
-                        .err())
-                .contains("exam.ple");
+        apply(CliExitCodes.USAGE, OPERATOR, "namespaces: [exam.ple]", "").assertErrContains("exam.ple");
     }
 }

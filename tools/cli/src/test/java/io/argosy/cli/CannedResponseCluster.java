@@ -32,27 +32,23 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * One replica that has an answer to each call of operators, with something in each field. It shows what commands make
- * of answers that a real cluster gives now and then.
- */
+/** A stub replica that responds to every admin request with all fields set, including those that are rarely present. */
 final class CannedResponseCluster implements AutoCloseable {
 
-    /** How many forms there are of each answer: flags and optional fields are there in some and absent in others. */
+    /** The number of variants of each response. They differ in their flags and optional fields. */
     static final int VARIANTS = 3;
 
-    /** With these an answer would say that there is more to ask for, or that the change must be repeated. */
+    /** These fields would make a command request another page or retry its change. */
     private static final Set<String> OMITTED_FIELDS = Set.of("more", "outdated", "next", "partial", "running");
 
     private final Path secretFile;
     private final Server clients;
     private final Server adminServer;
-    /** How often a replica has read its files: commands wait for the next time. */
+    /** Increases with each response, because commands wait for the next scrub to finish. */
     private final AtomicLong finishedScrubs = new AtomicLong();
 
     private volatile int variant;
@@ -71,12 +67,9 @@ final class CannedResponseCluster implements AutoCloseable {
                 .start();
     }
 
-    /** In the given form of its answers. */
-    Run run(int variant, List<String> words) {
+    Run run(int variant, String line) {
         this.variant = variant;
-        List<String> all = new ArrayList<>(words);
-        all.addAll(List.of("--endpoints", endpoints(), "--secret-file", secretFile.toString()));
-        return Run.of(all.toArray(String[]::new));
+        return Run.of(line, "--endpoints", endpoints(), "--secret-file", secretFile.toString());
     }
 
     private String endpoints() {
@@ -107,7 +100,7 @@ final class CannedResponseCluster implements AutoCloseable {
         }
     }
 
-    /** Each topic has its one queue at once: a command that creates a topic waits for that. */
+    /** Gives every topic one queue immediately, because a command that creates a topic waits for its route. */
     private static final class Routes extends MessagingServiceGrpc.MessagingServiceImplBase {
         @Override
         public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> responses) {
@@ -132,7 +125,7 @@ final class CannedResponseCluster implements AutoCloseable {
 
     private <Q, A> void add(ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, responses) -> {
-            @SuppressWarnings("unchecked") // The marshaller of this method has its answers.
+            @SuppressWarnings("unchecked") // The prototype has the method's response type.
             A response = (A) withAllFieldsSet(
                     (Message) ((PrototypeMarshaller<A>) method.getResponseMarshaller()).getMessagePrototype());
             responses.onNext(response);
@@ -193,7 +186,7 @@ final class CannedResponseCluster implements AutoCloseable {
         return switch (field) {
             case "role" -> "LEADER";
             case "standing" -> "VOTER";
-            case "groups" -> "name"; // Its figures have that name.
+            case "groups" -> "name"; // Must match the name in the consumer group's statistics.
             case "problem", "kept_out" -> variant % 2 == 0 ? "" : field;
             default -> field;
         };

@@ -19,7 +19,7 @@ final class ChangingGroupsTest extends GrowingCluster {
         json("topic create kept --groups 2");
         json("group create patient");
         json("topic create of-g1 --broker-group g1");
-        runOk("g1", "produce", "of-g1", "-m", "x", "-k", "order-7");
+        runOk("g1", "produce of-g1 -m x -k order-7");
         json("topic create lonely --broker-group g2 --retention 5h");
         kill("g2", "g1");
 
@@ -32,26 +32,26 @@ final class ChangingGroupsTest extends GrowingCluster {
                 "message query --key order-7",
                 "topic describe kept",
                 "group describe patient")) {
-            // It is not waited for: all of these together may take less time than each is given.
+            // A command that waited for g2 would exceed the timeout of the test.
             Run rest = run(line + " --timeout 10m");
-            assertThat(rest.code()).as(rest.err()).isEqualTo(CliExitCodes.PARTIAL);
+            rest.assertExitCode(CliExitCodes.PARTIAL);
             assertThat(rest.out()).isNotEmpty();
-            assertThat(rest.err()).contains("warning: broker group g2 was skipped: ");
+            rest.assertErrContains("warning: broker group g2 was skipped: ");
         }
         Run status = run("cluster status");
-        assertThat(status.out()).contains("g2/1");
-        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
+        status.assertOutContains("g2/1");
+        status.assertExitCode(CliExitCodes.PARTIAL);
         assertFails(CliExitCodes.NOT_REACHABLE, "topic delete kept --yes", "g2 is unreachable");
         assertFails(CliExitCodes.NOT_REACHABLE, "topic undelete kept", "so nothing was restored");
         assertFails(CliExitCodes.NOT_REACHABLE, "group delete patient --yes", "g2 is unreachable");
         assertFails(CliExitCodes.NOT_REACHABLE, "topic create steps --type fifo", "g2 is unreachable");
-        // Both count on knowing all places of the topic.
+        // These two changes need all broker groups that host the topic.
         assertFails(CliExitCodes.NOT_REACHABLE, "topic alter kept --queues 20", "g2 is unreachable");
         assertFails(CliExitCodes.NOT_REACHABLE, "topic alter kept --type fifo", "g2 is unreachable");
         assertFails(CliExitCodes.OK, "topic alter kept --retention 1h", "g2 will apply these settings");
         assertFails(CliExitCodes.OK, "group alter patient --attempts 40", "g2 will apply these settings");
 
-        // A further place with the defaults, as a first message makes it once the routes have expired.
+        // Creates the topic in g1 with default settings, as a send would once the routes have expired.
         json("topic create lonely");
 
         start(2);
@@ -92,7 +92,7 @@ final class ChangingGroupsTest extends GrowingCluster {
         assertThat(sumQueueField("steps", "")).containsOnlyKeys("g1");
     }
 
-    /** Starts g3, at the feature level before. */
+    /** Starts g3 at feature level 8, where deletions cannot be undone. */
     private void assertNoPermanentReplace() throws Exception {
         for (String kind : List.of("topic", "group")) {
             json(kind + " create taken");
@@ -100,8 +100,8 @@ final class ChangingGroupsTest extends GrowingCluster {
         }
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "8");
         start(3);
-        await().untilAsserted(() ->
-                assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 8"));
+        await().untilAsserted(
+                        () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 8"));
 
         for (String kind : List.of("topic", "group")) {
             await().untilAsserted(() -> json(kind + " create taken --broker-group g3"));
@@ -118,33 +118,32 @@ final class ChangingGroupsTest extends GrowingCluster {
         assertThat(deleted("topic", "taken", "g3")).hasSize(1);
     }
 
-    /** Each judges alone, so a message reaches neither without a user. */
+    /** Each broker group authorizes clients itself, so each must reject an anonymous send. */
     @Test
     @Order(3)
     void usersAreClusterWideAndTheirOwnershipCanMoveToAnotherBrokerGroup() throws Exception {
-        runOk("g2", "user", "create", "root", "--superuser", "--secret-from", secret.toString());
+        runOk("g2", "user create root --superuser --secret-from", secret.toString());
         json("topic create here --broker-group g1");
         json("topic create there --broker-group g2");
 
-        assertThat(runOk("g2", "cluster", "access", "on", "--yes").err()).isEmpty();
+        assertThat(runOk("g2", "cluster access on --yes").err()).isEmpty();
 
         for (String topic : List.of("here", "there")) {
-            assertThat(run("produce " + topic + " -m a").err()).contains("it sends no access key");
+            run("produce " + topic + " -m a").assertErrContains("it sends no access key");
             runOk("g1", "produce", topic, "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
         }
 
-        // Nor does a new group let strangers in until it has copied that.
+        // A new broker group rejects anonymous clients even before it has copied the settings.
         start(4);
         await().until(() -> run("topic create late --broker-group g4").code() == CliExitCodes.OK);
-        assertThat(run("produce late -m a").err()).contains("it sends no access key");
+        run("produce late -m a").assertErrContains("it sends no access key");
 
         kill("g1", "g2");
-        run("g2", "topic", "spread", "there").assertFailed(CliExitCodes.NOT_REACHABLE, "would miss messages");
-        assertThat(run("g2", "user", "create", "second", "--timeout", "1s").code())
-                .isEqualTo(CliExitCodes.NOT_REACHABLE);
+        run("g2", "topic spread there").assertFailed(CliExitCodes.NOT_REACHABLE, "would miss messages");
+        run("g2", "user create second --timeout 1s").assertExitCode(CliExitCodes.NOT_REACHABLE);
 
-        run("g2", "cluster", "home", "g2").assertSucceeded();
-        run("g2", "user", "create", "second").assertSucceeded();
-        assertThat(run("g2", "user", "list").out()).contains("root", "second");
+        run("g2", "cluster home g2").assertSucceeded();
+        run("g2", "user create second").assertSucceeded();
+        run("g2", "user list").assertOutContains("root", "second");
     }
 }

@@ -14,18 +14,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Holds the order of the folders of this module (ARCHITECTURE.md): commands stand on what all of them share, and know
- * few other subjects. Changing it is a design discussion.
- */
+/** Enforces the package dependencies that ARCHITECTURE.md describes. Changing them is a design decision. */
 final class CliArchitectureTest {
 
     private static final Path SOURCES = Path.of("src/main/java/io/argosy/cli");
 
-    /** Those that all others may know; each knows the ones before it. */
+    /** All command packages may use these packages, and each of them may use the ones before it. */
     private static final List<String> SHARED_PACKAGES = List.of("basics", "output", "connection");
 
-    /** The subjects, and which others each of them knows. */
+    /** Maps each command package to the other command packages that it may use. */
     private static final Map<String, List<String>> COMMAND_PACKAGES = Map.ofEntries(
             Map.entry("topics", List.of()),
             Map.entry("groups", List.of()),
@@ -54,7 +51,7 @@ final class CliArchitectureTest {
                 seen++;
                 if (!named.group(1).equals(directory)
                         && !allowedDependencies(directory).contains(named.group(1))) {
-                    upwards.add(file.getFileName() + " knows " + named.group());
+                    upwards.add(file.getFileName() + " uses " + named.group());
                 }
             }
         }
@@ -63,7 +60,7 @@ final class CliArchitectureTest {
         assertThat(seen).isGreaterThan(100);
     }
 
-    /** What starts the program knows all; it is no place for anything else. */
+    /** Omits the root package, which starts the program and may use all packages. */
     private static List<Path> sources() throws IOException {
         try (Stream<Path> files = Files.walk(SOURCES)) {
             return files.filter(file -> file.toString().endsWith(".java") && !SOURCES.equals(file.getParent()))
@@ -77,7 +74,7 @@ final class CliArchitectureTest {
             return SHARED_PACKAGES.subList(0, shared);
         }
         List<String> known = Optional.ofNullable(COMMAND_PACKAGES.get(directory))
-                .orElseThrow(() -> new AssertionError("a new folder needs a place in this test: " + directory));
+                .orElseThrow(() -> new AssertionError("add the new package to this test: " + directory));
         return Stream.concat(SHARED_PACKAGES.stream(), known.stream()).toList();
     }
 }

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Formatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.snakeyaml.engine.v2.api.Load;
@@ -66,7 +67,7 @@ final class CliContractTest {
     @Test
     void helpIsPrintedWithoutWarnings() {
         for (CommandLine command : COMMANDS) {
-            // Those that picocli returns are without them already.
+            // Read the annotations, because picocli returns descriptions that are already formatted.
             Command written = command.getCommandSpec().userObject().getClass().getAnnotation(Command.class);
             List<String> texts = new ArrayList<>(written == null ? List.of() : List.of(written.description()));
             for (ArgSpec arg : command.getCommandSpec().args()) {
@@ -93,19 +94,11 @@ final class CliContractTest {
 
     @Test
     void everyCommandThatPrintsCanPrintJson() {
+        var textOnly = List.of("generate-completion", "dev", "broker", "namesrv", "run", "sim", "grafana", "alerts");
         assertThat(COMMANDS)
                 .filteredOn(command -> command.getSubcommands().isEmpty()
                         && !command.getCommandSpec().helpCommand()
-                        && !List.of(
-                                        "generate-completion",
-                                        "dev",
-                                        "broker",
-                                        "namesrv",
-                                        "run",
-                                        "sim",
-                                        "grafana",
-                                        "alerts")
-                                .contains(command.getCommandName()))
+                        && !textOnly.contains(command.getCommandName()))
                 .isNotEmpty()
                 .allSatisfy(command -> assertThat(command.getCommandSpec().findOption("--output"))
                         .as(command.getCommandSpec().qualifiedName())
@@ -137,10 +130,10 @@ final class CliContractTest {
 
     @Test
     void versionIsPrintedAsJsonWithKindAndVersion() throws IOException {
-        Run run = Run.of("version", "-o", "json");
+        Run run = Run.of("version -o json");
 
-        JsonNode json = new ObjectMapper().readTree(run.out());
-        assertThat(run.code()).isZero();
+        JsonNode json = run.json();
+        run.assertSucceeded();
         assertThat(json.get("kind").asText()).isEqualTo("Version");
         assertThat(json.get("version").asInt()).isEqualTo(1);
         assertThat(json.get("argosy").asText()).isNotEmpty();
@@ -148,11 +141,10 @@ final class CliContractTest {
 
     @Test
     void yamlOutputMatchesJson() throws IOException {
-        JsonNode json =
-                new ObjectMapper().readTree(Run.of("version", "-o", "json").out());
+        JsonNode json = Run.of("version -o json").json();
 
         Object yaml = new Load(LoadSettings.builder().build())
-                .loadFromString(Run.of("version", "-o", "yaml").out());
+                .loadFromString(Run.of("version -o yaml").out());
 
         assertThat(new ObjectMapper().<JsonNode>valueToTree(yaml)).isEqualTo(json);
     }
@@ -172,60 +164,37 @@ final class CliContractTest {
             Run run = Run.of(args.toArray(String[]::new));
 
             assertThat(run.code()).as(args.toString()).isEqualTo(CliExitCodes.USAGE);
-            assertThat(run.err()).contains("argosy: ").contains("--help");
+            run.assertErrContains("argosy: ", "--help");
             assertThat(run.out()).isEmpty();
         }
     }
 
     @Test
     void invalidBenchmarkOptionsAreUsageErrors() {
-        String[][] wrong = {
-            {"produce", "-O", "lingerMilis=5"},
-            {"produce", "--driver", "nosuch"},
-            {"produce", "--pids", directory.resolve("nosuch").toString()},
-            {"idle", "--endpoints", UNUSED_ADDRESS},
-            {"failover", "--endpoints", UNUSED_ADDRESS},
-        };
-        List<String> reasons = List.of("no option lingerMilis", "nosuch", "no directory", "--pids", "--control");
-        for (int i = 0; i < wrong.length; i++) {
-            List<String> line = new ArrayList<>(List.of("bench"));
-            line.addAll(List.of(wrong[i]));
-
-            Run run = Run.of(line.toArray(String[]::new));
-
-            assertThat(run.code()).as(run.err()).isEqualTo(2);
-            assertThat(run.err()).startsWith("argosy: ").contains(reasons.get(i));
-        }
+        Map<String, Run> runsByReason = Map.of(
+                "no option lingerMilis", Run.of("bench produce -O lingerMilis=5"),
+                "nosuch", Run.of("bench produce --driver nosuch"),
+                "no directory", Run.of("bench produce", "--pids=" + directory.resolve("nosuch")),
+                "--pids", Run.of("bench idle --endpoints", UNUSED_ADDRESS),
+                "--control", Run.of("bench failover --endpoints", UNUSED_ADDRESS));
+        runsByReason.forEach((reason, run) -> {
+            run.assertFailed(2, reason);
+            assertThat(run.err()).startsWith("argosy: ");
+        });
     }
 
     @Test
     void unreachableClusterExitsWithCodeThreeAndNamesTheAddress() throws IOException {
-        Path secret = secretFile();
-        for (List<String> args : List.of(
-                List.of("produce", "t", "-m", "a", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
-                List.of("produce", "t", "--count", "3", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
-                List.of("consume", "t", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
-                List.of("consume", "t", "-g", "g", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
-                List.of("cluster", "status", "-e", UNUSED_ADDRESS, "--timeout", "500ms"),
-                List.of(
-                        "topic",
-                        "list",
-                        "-e",
-                        UNUSED_ADDRESS,
-                        "--timeout",
-                        "500ms",
-                        "--secret-file",
-                        secret.toString()),
-                List.of(
-                        "raft",
-                        "bootstrap",
-                        "--admin",
-                        UNUSED_ADDRESS,
-                        "--timeout",
-                        "500ms",
-                        "--secret-file",
-                        secret.toString()))) {
-            Run run = Run.of(args.toArray(String[]::new));
+        String secret = "--secret-file=" + StandaloneNameServer.secret(directory);
+        String address = UNUSED_ADDRESS + " --timeout 500ms";
+        for (Run run : List.of(
+                Run.of("produce t -m a -e " + address),
+                Run.of("produce t --count 3 -e " + address),
+                Run.of("consume t -e " + address),
+                Run.of("consume t -g g -e " + address),
+                Run.of("cluster status -e " + address),
+                Run.of("topic list -e " + address, secret),
+                Run.of("raft bootstrap --admin " + address, secret))) {
 
             run.assertFailed(CliExitCodes.NOT_REACHABLE, UNUSED_ADDRESS);
             assertThat(run.out()).doesNotContain("Exception");
@@ -254,7 +223,7 @@ final class CliContractTest {
         await().untilAsserted(() -> {
             Run run = Run.of("-e", UNUSED_ADDRESS, "consume", "t", "--timeout", "500ms");
 
-            assertThat(run.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            run.assertExitCode(CliExitCodes.NOT_REACHABLE);
             assertThat(run.err())
                     .contains(UNUSED_ADDRESS)
                     .contains("connection refused")
@@ -299,11 +268,8 @@ final class CliContractTest {
 
     @Test
     void jsonOutputAlsoAppliesToErrors() throws IOException {
-        for (List<String> args : List.of(
-                List.of("topic", "list", "-o", "json"),
-                List.of("topic", "list", "--output=jsonl"),
-                List.of("topic", "nonsense", "-o", "json"))) {
-            Run run = Run.of(args.toArray(String[]::new));
+        for (String line : List.of("topic list -o json", "topic list --output=jsonl", "topic nonsense -o json")) {
+            Run run = Run.of(line);
 
             JsonNode json = new ObjectMapper().readTree(run.err());
             assertThat(run.out()).isEmpty();
@@ -315,38 +281,34 @@ final class CliContractTest {
 
     @Test
     void invalidPropertyIsReportedOnce() {
-        Run run = Run.of("produce", "t", "-m", "a", "--property", "novalue");
+        Run run = Run.of("produce t -m a --property novalue");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
+        run.assertExitCode(CliExitCodes.USAGE);
         assertThat(run.err()).contains("--property").doesNotContain("option option");
     }
 
     @Test
     void adminCommandsWithoutASecretExplainHowToSupplyIt() {
-        Run.of("topic", "list").assertFailed(CliExitCodes.USAGE, "--secret-file");
+        Run.of("topic list").assertFailed(CliExitCodes.USAGE, "--secret-file");
     }
 
     @Test
     void secretThatIsTooShortIsRejectedBeforeAnyCall() throws IOException {
         Path secret = Files.writeString(directory.resolve("short"), "abc");
 
-        Run.of("topic", "list", "--secret-file", secret.toString()).assertFailed(CliExitCodes.USAGE, "16");
+        Run.of("topic list --secret-file", secret.toString()).assertFailed(CliExitCodes.USAGE, "16");
     }
 
     @Test
     void topicDeletionRequiresTheYesOption() {
-        Run.of("topic", "delete", "t").assertFailed(CliExitCodes.USAGE, "--yes");
+        Run.of("topic delete t").assertFailed(CliExitCodes.USAGE, "--yes");
     }
 
     @Test
     void completionScriptsAreGenerated() {
-        Run run = Run.of("generate-completion");
-
-        assertThat(run.code()).isZero();
-        assertThat(run.out()).contains("complete -F").contains("argosy");
+        Run.of("generate-completion").assertSucceeded().assertOutContains("complete -F", "argosy");
     }
 
-    /** As the completion of shells does, with each word that it offers. */
     @Test
     void everyCompletionCandidateIsAccepted() {
         int offered = 0;
@@ -375,7 +337,7 @@ final class CliContractTest {
                 .contains("(\"normal\" \"fifo\")", "(\"read-write\" \"read\" \"write\" \"none\")");
     }
 
-    /** The script keeps the words of an option under the name of its parameter. */
+    /** The completion script stores an option's candidates under its parameter label. */
     @Test
     void optionsOfACommandDoNotShareCompletionCandidates() {
         for (CommandLine command : COMMANDS) {
@@ -389,10 +351,9 @@ final class CliContractTest {
 
     @Test
     void optionThatIsMistypedIsReported() {
-        assertThat(Run.of("consume", "t", "--tga", "new").err()).contains("Did you mean: --tag?");
-        assertThat(Run.of("produce", "t", "-m", "x", "--mesage-group=a").err())
-                .contains("Did you mean: --message-group?");
-        assertThat(Run.of("consume", "t", "--zzzzzz").err()).doesNotContain("Did you mean");
+        Run.of("consume t --tga new").assertErrContains("Did you mean: --tag?");
+        Run.of("produce t -m x --mesage-group=a").assertErrContains("Did you mean: --message-group?");
+        assertThat(Run.of("consume t --zzzzzz").err()).doesNotContain("Did you mean");
     }
 
     @Test
@@ -405,10 +366,6 @@ final class CliContractTest {
         assertThat(Durations.format(converter.convert("72h"))).isEqualTo("3d");
         assertThat(converter.convert("3d")).hasHours(72);
         assertThat(converter.convert("2592000000ms")).hasDays(30);
-    }
-
-    private Path secretFile() throws IOException {
-        return Files.writeString(directory.resolve("secret"), "0123456789abcdef0123456789abcdef");
     }
 
     private static List<CommandLine> commands(CommandLine root) {

@@ -1,6 +1,7 @@
 package io.argosy.cli;
 
 import static io.argosy.cli.TestClusters.pushConsumer;
+import static io.argosy.client.TopicOptions.Type.FIFO;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -86,17 +87,14 @@ final class ClientAdminApiTest {
                     directory.resolve(group),
                     secret,
                     List.of(namesrv.registrationAddress()));
-            Broker broker =
-                    Broker.start(config.withGroup(group).withRaft(TestClusters.raftConfig(1)), (exitCode, cause) -> {
-                        throw new AssertionError(group + " failed", cause);
-                    });
+            Broker broker = TestClusters.startBroker(config.withGroup(group).withRaft(TestClusters.raftConfig(1)));
             brokers.put(group, broker);
             broker.node().bootstrap().join();
         }
         TestClusters.awaitReady(brokers.values(), namesrv);
         client = clientAs("root");
         admin = client.admin().withTimeout(TestClusters.TIMEOUT);
-        await().untilAsserted(() -> runOk("user", "create", "root", "--superuser", "--secret-from", secret.toString()));
+        await().untilAsserted(() -> runOk("user create root --superuser --secret-from", secret.toString()));
         await().ignoreExceptions().until(() -> admin.topics().isEmpty());
     }
 
@@ -128,7 +126,7 @@ final class ClientAdminApiTest {
                         ArgosyException.Refused.class, e -> assertThat(e.code()).isEqualTo(code.getNumber()));
     }
 
-    /** With one queue in each broker group, and so many messages in each. Their tag is the name of the group. */
+    /** Creates one queue in each broker group, and fills it with messages whose tag is the broker group's name. */
     private static List<QueueRef> createInBothGroups(String topic, int messages) {
         BOTH_GROUPS.forEach(group -> admin.inBrokerGroups(group).createTopic(topic, new TopicOptions().queues(1)));
         List<QueueRef> queues =
@@ -147,14 +145,14 @@ final class ClientAdminApiTest {
         return queues;
     }
 
-    /** Asks with a new client: a client remembers what it was told. */
+    /** Uses a new client, because clients cache routes. */
     private static List<QueueRef> currentRoute(String topic) throws Exception {
         try (ArgosyClient fresh = clientAs("root")) {
             return fresh.queues(topic);
         }
     }
 
-    /** The client has the new route when the change returns, unless that may have given up waiting for it. */
+    /** The client must have the new route when the change returns, unless the wait for the route may have timed out. */
     private static void assertRouteAfter(String topic, int queues, Runnable change) {
         long startNanos = System.nanoTime();
         change.run();
@@ -173,8 +171,7 @@ final class ClientAdminApiTest {
 
     @Test
     void topicIsCreatedInOneGroupAlteredAndDeleted() {
-        TopicOptions options =
-                new TopicOptions().queues(3).type(TopicOptions.Type.FIFO).retention(Duration.ofHours(5));
+        TopicOptions options = new TopicOptions().queues(3).type(FIFO).retention(Duration.ofHours(5));
 
         assertRouteAfter(
                 "steps",
@@ -184,31 +181,18 @@ final class ClientAdminApiTest {
         List<String> place = TopicPlacementPolicy.rankGroups("steps", BOTH_GROUPS, group -> group)
                 .subList(0, 1);
         assertThat(admin.createTopic("steps")).isFalse();
+        Duration retention = Duration.ofHours(5);
         assertThat(admin.describeTopic("steps"))
                 .contains(new TopicDescription(
-                        "steps",
-                        place,
-                        3,
-                        0,
-                        Duration.ofHours(5),
-                        TopicOptions.Type.FIFO,
-                        Permission.READ_WRITE,
-                        WhenFull.DELETE_OLDEST));
+                        "steps", place, 3, 0, retention, FIFO, Permission.READ_WRITE, WhenFull.DELETE_OLDEST));
 
         TopicOptions altered =
                 new TopicOptions().queues(5).permission(Permission.READ).whenFull(WhenFull.REFUSE);
         assertRouteAfter("steps", 5, () -> admin.alterTopic("steps", altered));
 
         assertThat(admin.topics())
-                .contains(new TopicDescription(
-                        "steps",
-                        place,
-                        5,
-                        0,
-                        Duration.ofHours(5),
-                        TopicOptions.Type.FIFO,
-                        Permission.READ,
-                        WhenFull.REFUSE));
+                .contains(
+                        new TopicDescription("steps", place, 5, 0, retention, FIFO, Permission.READ, WhenFull.REFUSE));
         assertThat(admin.deleteTopic("steps")).isTrue();
         assertThat(admin.deleteTopic("steps")).isFalse();
         assertThat(admin.describeTopic("steps")).isEmpty();
@@ -241,7 +225,7 @@ final class ClientAdminApiTest {
         assertRejected(
                 Code.BAD_REQUEST,
                 "cannot keep the order",
-                () -> admin.alterTopic("wide", new TopicOptions().type(TopicOptions.Type.FIFO)));
+                () -> admin.alterTopic("wide", new TopicOptions().type(FIFO)));
         admin.deleteTopic("wide");
         assertThat(admin.topics()).extracting(TopicDescription::name).doesNotContain("wide");
     }
@@ -269,11 +253,8 @@ final class ClientAdminApiTest {
     @Test
     void allBrokerGroupsHaveTheSettingsOfAConsumerGroup() {
         Duration second = Duration.ofSeconds(1);
-        assertThat(admin.inBrokerGroups("g2")
-                        .createGroup(
-                                "tuned",
-                                new GroupOptions().attempts(5).delays(second).ifAllFail(GroupOptions.IfAllFail.WAIT)))
-                .isTrue();
+        GroupOptions options = new GroupOptions().attempts(5).delays(second).ifAllFail(GroupOptions.IfAllFail.WAIT);
+        assertThat(admin.inBrokerGroups("g2").createGroup("tuned", options)).isTrue();
         assertThat(admin.createGroup("tuned", new GroupOptions())).isFalse();
 
         admin.alterGroup(
@@ -374,8 +355,8 @@ final class ClientAdminApiTest {
     @Test
     void userAccessIsLimitedToItsPermissions() throws Exception {
         admin.createTopic("not-yours");
-        runOk("user", "create", "clerk", "--secret-from", secret.toString());
-        runOk("acl", "grant", "clerk", "manage", "topic:clerk-*");
+        runOk("user create clerk --secret-from", secret.toString());
+        runOk("acl grant clerk manage topic:clerk-*");
 
         try (ArgosyClient clerk = clientAs("clerk");
                 ArgosyClient anonymous = anonymousClient().build()) {
@@ -433,7 +414,7 @@ final class ClientAdminApiTest {
         assertThat(living.describeTopic("split").orElseThrow().retention()).isEqualTo(Duration.ofHours(2));
         assertThat(living.describeTopic(forTheDead)).isPresent();
         for (ThrowingCallable needsAll : List.<ThrowingCallable>of(
-                () -> admin.createTopic("ordered", new TopicOptions().type(TopicOptions.Type.FIFO)),
+                () -> admin.createTopic("ordered", new TopicOptions().type(FIFO)),
                 () -> admin.alterTopic("split", new TopicOptions().queues(9)),
                 admin::topics,
                 admin::groups,

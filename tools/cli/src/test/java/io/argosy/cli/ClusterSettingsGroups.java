@@ -38,13 +38,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
-/**
- * Broker groups of one replica each that keep users and rights, and nothing else. Each has the troubles that a test
- * gives it.
- */
+/** Stub broker groups of one replica each that store only users and permissions. Tests can inject faults. */
 public final class ClusterSettingsGroups implements AutoCloseable {
 
-    /** The groups that are left must answer within it, although the process may pause for seconds. */
+    /** The remaining broker groups must respond within this time, although the process may pause for seconds. */
     private static final String OUTAGE_TIMEOUT = "8s";
 
     final Path secretFile;
@@ -52,7 +49,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
     private final Server clients;
     private final Map<String, Group> groups = new TreeMap<>();
 
-    /** Short once a group is lost: commands then use all of it. The first connections of a process take seconds. */
+    /** Long at first, for slow first connections. Short during an outage, because commands then use all of it. */
     private String timeout = "60s";
 
     public ClusterSettingsGroups(Path directory, String... names) throws IOException {
@@ -75,7 +72,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         return Optional.ofNullable(groups.get(name)).orElseThrow();
     }
 
-    /** As servers do every second. */
+    /** Real servers do this every second. */
     void reloadSecretFile() {
         secret.reload();
     }
@@ -122,7 +119,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
                 .build();
     }
 
-    /** One of them; all share a lock. */
+    /** One broker group. All broker groups share one lock. */
     public final class Group extends AdminGrpc.AdminImplBase {
 
         private final Server server;
@@ -164,7 +161,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             }
         }
 
-        /** It answers, and can change nothing. */
+        /** Makes the broker group reject changes, while it still serves reads. */
         public void loseLeaderPermanently() {
             timeout = OUTAGE_TIMEOUT;
             synchronized (groups) {
@@ -173,9 +170,9 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         }
 
         /**
-         * The leader does not say what comes of the next change: it is there only when the one after it comes.
+         * Makes the outcome of the next change unknown. That change is applied only when the following request arrives.
          *
-         * @param change by another operator, which comes between the two
+         * @param change another operator's change, which is applied between the two
          */
         public void loseLeaderInNextChange(UnaryOperator<ClusterSettings> change) {
             synchronized (groups) {
@@ -188,7 +185,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             enforcesTenantLimits = false;
         }
 
-        /** More rights were missing than it can count. */
+        /** Reports that more permissions were missing than the replica can track. */
         public void overflowMissingCount() {
             synchronized (groups) {
                 incomplete = true;
@@ -249,7 +246,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             concurrentEdit = Optional.empty();
         }
 
-        /** As the state machine of a broker does; the other groups copy it. */
+        /** Applies the request like a broker's state machine, and copies the result to the other broker groups. */
         private boolean apply(ReplaceSettingsRequest request) {
             SettingsTable next = request.getTable();
             long known = table.map(table -> table.getStamp().getVersion()).orElse(0L);

@@ -47,7 +47,7 @@ final class CommandHelpTest {
 
     @Test
     void commonOptionsAreListedFirstAndOthersInSeparateSections() {
-        assertThat(Run.of("produce", "--help").out())
+        assertThat(Run.of("produce --help").out())
                 .containsSubsequence(
                         "Usage: argosy produce TOPIC (--message ",
                         "Arguments:",

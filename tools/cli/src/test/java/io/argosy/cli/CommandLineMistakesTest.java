@@ -55,11 +55,11 @@ final class CommandLineMistakesTest {
 
     @Test
     void optionThatTheCommandLacksIsNotSuggested() {
-        assertThat(Run.of("version", "--partitions", "4").err()).doesNotContain("--queues");
+        assertThat(Run.of("version --partitions 4").err()).doesNotContain("--queues");
     }
 
     private static void assertSuggests(String line, String error, String suggestion) {
-        Run run = Run.of(line.split(" ", -1));
+        Run run = Run.of(line);
 
         assertThat(run.code()).as(line).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).as(line).contains("argosy: " + error, "Did you mean: " + suggestion + "?");

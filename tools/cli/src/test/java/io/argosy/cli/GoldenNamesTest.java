@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /**
- * Scripts of users know our commands, options and fields by name: new ones may come, and none may go. The names stand
- * in {@code commands.txt} and {@code fields.txt}; {@code -Dargosy.golden=write} adds those that came.
+ * Scripts depend on the names of commands, options and JSON fields, so names may be added but not removed. They are
+ * recorded in {@code commands.txt} and {@code fields.txt}; {@code -Dargosy.golden=write} adds new ones.
  */
 final class GoldenNamesTest {
 
@@ -126,8 +126,7 @@ final class GoldenNamesTest {
                     "audit list",
                     "user whoami")) {
                 for (int form = 0; form < CannedResponseCluster.VARIANTS; form++) {
-                    List<String> words = List.of((line + " -o jsonl").split(" ", -1));
-                    add(cluster.run(form, words), fields);
+                    add(cluster.run(form, line + " -o jsonl"), fields);
                 }
             }
         }
@@ -150,7 +149,7 @@ final class GoldenNamesTest {
                     "namespace delete n",
                     "cluster access log",
                     "cluster home a")) {
-                add(groups.run((line + " -o jsonl").split(" ", -1)), fields);
+                add(groups.run(line + " -o jsonl"), fields);
             }
         }
     }
@@ -159,10 +158,10 @@ final class GoldenNamesTest {
         Path lines = Files.writeString(directory.resolve("lines"), "one\ntwo\n");
         Path config = Files.writeString(directory.resolve("config"), "groups: {g: {attempts: 20}}");
         try (DevCluster cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone)) {
-            Run.asOperator(cluster, "group", "create", "g").assertSucceeded();
+            Run.asOperator(cluster, "group create g").assertSucceeded();
             String admin = "127.0.0.1:" + (cluster.ports().replicas().get(0) + 2);
-            add(Run.asOperator(cluster, "raft", "bootstrap", "--admin", admin, "-o", "jsonl"), fields);
-            Run.asOperator(cluster, "raft", "features", "--raise");
+            add(Run.asOperator(cluster, "raft bootstrap --admin", admin, "-o", "jsonl"), fields);
+            Run.asOperator(cluster, "raft features --raise");
             for (String line : List.of(
                     "topic create t --queues 1",
                     "produce t -m x --key k --tag a --property p=q",
@@ -178,19 +177,19 @@ final class GoldenNamesTest {
                     "dlq redrive g",
                     "apply -f " + config,
                     "group list")) {
-                add(Run.asOperator(cluster, (line + " -o jsonl").split(" ", -1)), fields);
+                add(Run.asOperator(cluster, line + " -o jsonl"), fields);
             }
         }
-        add(Run.of("log", "dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
+        add(Run.of("log dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
     }
 
     private void runFileCommands(SortedSet<String> fields) throws IOException {
-        add(Run.of("cluster", "secret", "--new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
-        add(Run.of("tls", "init", "--hosts=a", "--out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
-        add(Run.of("tls", "client", "shop", "--out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
-        add(Run.of("doctor", "--root", directory.toString(), "-o", "jsonl"), fields);
-        add(Run.of("version", "-o", "jsonl"), fields);
-        add(Run.of("nonsense", "-o", "jsonl"), fields);
+        add(Run.of("cluster secret --new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
+        add(Run.of("tls init --hosts=a --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
+        add(Run.of("tls client shop --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
+        add(Run.of("doctor --root", directory.toString(), "-o", "jsonl"), fields);
+        add(Run.of("version -o jsonl"), fields);
+        add(Run.of("nonsense -o jsonl"), fields);
     }
 
     private static void add(Run run, SortedSet<String> fields) throws IOException {
@@ -209,7 +208,7 @@ final class GoldenNamesTest {
         node.properties().forEach(field -> {
             String name = above + field.getKey();
             fields.add(kind + " " + name);
-            if (!field.getKey().equals("properties")) { // Users name those.
+            if (!field.getKey().equals("properties")) { // Property names are user data.
                 addFields(kind, name + ".", field.getValue(), fields);
             }
         });

@@ -25,10 +25,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * For tests of one cluster that begins with two broker groups of one replica each. The tests of a class are its story,
- * in order; each has topics of its own.
- */
+/** A cluster that starts with two single-replica broker groups. Tests share it in order, each with its own topics. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class GrowingCluster {
@@ -52,7 +49,7 @@ abstract class GrowingCluster {
         awaitAllLeaders();
     }
 
-    /** Also one that was killed. */
+    /** Starts a new broker group, or restarts one that was killed. */
     final void start(int number) throws Exception {
         String group = "g" + number;
         var addresses = ports.ofGroup(number).addresses();
@@ -64,9 +61,7 @@ abstract class GrowingCluster {
                         secret,
                         List.of(namesrv.registrationAddress()))
                 .withRaft(raftConfig());
-        Broker broker = Broker.start(config.withGroup(group), (exitCode, cause) -> {
-            throw new AssertionError(group + " failed", cause);
-        });
+        Broker broker = TestClusters.startBroker(config.withGroup(group));
         brokers.put(group, broker);
         if (endpoints.put(group, broker.clientAddress().toString()) == null) {
             broker.node().bootstrap().join();
@@ -77,7 +72,7 @@ abstract class GrowingCluster {
         return TestClusters.raftConfig(1);
     }
 
-    /** Until each group knows the leaders of all. */
+    /** Waits until each broker group knows the leaders of all broker groups. */
     final void awaitAllLeaders() {
         TestClusters.awaitReady(brokers.values(), namesrv);
         brokers.keySet()
@@ -97,7 +92,7 @@ abstract class GrowingCluster {
         return TestClusters.client(requireNonNull(endpoints.get(group)));
     }
 
-    /** @param witness knows it when this returns */
+    /** Kills a broker group, and waits until the broker group {@code witness} has noticed. */
     final void kill(String group, String witness) {
         requireNonNull(brokers.remove(group)).kill();
         await().ignoreExceptionsInstanceOf(ArgosyException.class)
@@ -111,7 +106,7 @@ abstract class GrowingCluster {
         reservation.close();
     }
 
-    /** @param group whose only replica is the access point */
+    /** @param group the broker group whose replica is the endpoint */
     final Run run(String group, String... command) {
         return Run.withOptions(command, "-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString());
     }
@@ -120,13 +115,12 @@ abstract class GrowingCluster {
         return run(group, command).assertSucceeded();
     }
 
-    /** With words that have no spaces, at g1. */
     final Run run(String line) {
-        return run("g1", line.split(" ", -1));
+        return run("g1", line);
     }
 
     final JsonNode json(String line) throws IOException {
-        return runOk("g1", (line + " -o json").split(" ", -1)).json();
+        return runOk("g1", line + " -o json").json();
     }
 
     final String text(String line, String field) throws IOException {
@@ -137,7 +131,7 @@ abstract class GrowingCluster {
         run(line).assertFailed(code, words);
     }
 
-    /** Of each broker group that has the topic: the sum of a field of its queues, or without one their number. */
+    /** Sums a field of the topic's queues by broker group. Counts the queues if the field name is empty. */
     final Map<String, Long> sumQueueField(String topic, String field) throws IOException {
         Map<String, Long> sums = new TreeMap<>();
         for (JsonNode queue : json("topic describe " + topic).get("queueList")) {
@@ -149,7 +143,7 @@ abstract class GrowingCluster {
         return sums;
     }
 
-    /** Their ids. */
+    /** Returns the IDs of the deleted topics or consumer groups with this name. */
     final List<String> deleted(String kind, String name, String brokerGroup) throws IOException {
         List<String> ids = new ArrayList<>();
         for (JsonNode item :

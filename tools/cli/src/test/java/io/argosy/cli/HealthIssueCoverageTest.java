@@ -41,16 +41,14 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.ParseResult;
 
-/**
- * Each kind of trouble reaches {@code cluster status}, {@code group explain}, the overview, the menu and the alerts.
- */
+/** Each kind of health issue reaches {@code cluster status}, {@code group explain}, the console and the alerts. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class HealthIssueCoverageTest {
 
@@ -119,30 +117,32 @@ final class HealthIssueCoverageTest {
             entry("DELETED_WITHOUT_GROUP", "invoices"),
             entry("UNPROTECTED", ""));
 
-    /** Only a question about the one group tells these: lists name it by what follows from them. */
+    /** Maps the kinds that only {@code group explain} detects to the kinds that lists report instead. */
     private static final Map<String, String> KINDS_IN_LISTS = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
 
-    /** These need rates: one look says that the group is late. */
+    /** These kinds need rates. With a single sample, the consumer group is only reported as lagging. */
     private static final Set<String> RATE_BASED_KINDS = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
 
     /** Why a kind has no alert. */
     private static final Map<HealthIssueKind, String> NO_ALERT_REASONS = Map.of(
-            HealthIssueKind.NOT_KNOWN, "it is of the one who asks",
+            HealthIssueKind.NOT_KNOWN, "it describes a failed query of the tool",
             HealthIssueKind.UNPROTECTED, "it is a choice",
             HealthIssueKind.FIFO_TOPIC_SPLIT, "no single server has a metric for it",
             HealthIssueKind.DIFFERENT_FILTERS, "a rolling update causes it, and there is no metric for it",
             HealthIssueKind.SAME_CLIENT_ID, "there is no metric for it",
             HealthIssueKind.DISJOINT_SUBSCRIPTIONS, "it is advice",
-            HealthIssueKind.KEEPS, "it is none");
+            HealthIssueKind.KEEPS, "it means healthy");
 
     @TempDir
     private static Path directory;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Map<String, String> alerts = new HashMap<>();
+
+    @AutoClose
     private UnhealthyCluster cluster;
 
-    /** Of the look after which the console was asked for another one. */
+    /** The time of the snapshot after which the last refresh was requested. */
     private long refreshRequestedAt;
 
     @BeforeAll
@@ -160,11 +160,6 @@ final class HealthIssueCoverageTest {
         Matcher number = Pattern.compile("[<>] (?:on .*\\()?(\\d[\\d.]*)").matcher(requireNonNull(alerts.get(alert)));
         assertThat(number.find()).as(alert).isTrue();
         return Double.parseDouble(number.group(1));
-    }
-
-    @AfterAll
-    void stop() throws IOException {
-        cluster.close();
     }
 
     private Run run(String... words) {
@@ -198,11 +193,11 @@ final class HealthIssueCoverageTest {
     void clusterStatusReportsExactlyTheExpectedIssues() throws IOException {
         cluster.exposeGroups(ALL_GROUPS);
 
-        Run status = run("cluster", "status", "-o", "json");
+        Run status = run("cluster status -o json");
 
         assertThat(issueNames(status.json().get("troubles"))).isEqualTo(expectedIssues(true));
-        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
-        String text = run("cluster", "status").out();
+        status.assertExitCode(CliExitCodes.PARTIAL);
+        String text = run("cluster status").out();
         for (JsonNode issue : status.json().get("troubles")) {
             if (!issue.get("code").asText().equals("LATE")) {
                 assertThat(text).contains(issue.get("what").asText());
@@ -215,9 +210,9 @@ final class HealthIssueCoverageTest {
     void messageAndAddressIssuesDoNotChangeTheExitCode() throws IOException {
         cluster.exposeGroups("shop");
 
-        Run status = run("cluster", "status", "-o", "json");
+        Run status = run("cluster status -o json");
 
-        assertThat(status.code()).isZero();
+        status.assertSucceeded();
         assertThat(status.json().get("healthy").asBoolean()).isTrue();
         assertThat(status.json().get("problems")).isEmpty();
         assertThat(issueNames(status.json().get("troubles"))).contains("PARKED ", "NO_CONSUMER alone");
@@ -227,8 +222,8 @@ final class HealthIssueCoverageTest {
     void noWrongStatisticIsShownWithoutALeader() throws IOException {
         cluster.exposeGroups("split");
 
-        JsonNode status = run("cluster", "status", "-o", "json").json();
-        JsonNode parked = run("txn", "list", "-o", "json").json().at("/items/0");
+        JsonNode status = run("cluster status -o json").json();
+        JsonNode parked = run("txn list -o json").json().at("/items/0");
 
         assertThat(status.at("/groups/0/leaderId").asInt(-1)).isZero();
         assertThat(issueNames(status.get("troubles"))).contains("PARKED ", "NOT_KNOWN split");
@@ -242,7 +237,7 @@ final class HealthIssueCoverageTest {
         SUBJECTS.forEach((kind, thing) -> {
             if (Set.of(ConsolePage.GROUPS, ConsolePage.DEAD)
                     .contains(HealthIssueKind.valueOf(kind).page())) {
-                // That a group stands still takes a minute to tell.
+                // Detecting a stalled consumer group takes a minute.
                 expected.computeIfAbsent(thing, first -> new TreeSet<>())
                         .add((kind.equals("STANDS") ? "LATE" : kind) + " " + thing);
             }
@@ -259,16 +254,15 @@ final class HealthIssueCoverageTest {
     void listAndExplainShowLagForecastAndFailureStart() throws IOException {
         cluster.exposeGroups("shop");
 
-        String table = run("group", "list", "--lag-threshold=1h").out();
+        String table = run("group list --lag-threshold=1h").out();
 
         assertThat(table).contains("LAGGING AT", "BACKOFF SINCE").containsPattern("\ngrows .* \\d\\d:\\d\\d");
         assertThat(table.lines().filter(line -> line.matches("(well|shrinks) .*")))
                 .hasSize(2)
                 .noneMatch(line -> line.matches(".*\\d:\\d\\d.*"));
-        assertThat(run("group", "explain", "grows", "--for=1ms", "--lag-threshold=1h")
-                        .out())
+        assertThat(run("group explain grows --for=1ms --lag-threshold=1h").out())
                 .containsPattern("At this rate, the consumer group will lag by 1h at [-0-9 ]*\\d\\d:\\d\\d");
-        assertThat(run("group", "explain", "shrinks", "--for=1ms", "--lag-threshold=1h", "-o", "json")
+        assertThat(run("group explain shrinks --for=1ms --lag-threshold=1h -o json")
                         .json()
                         .has("lateAt"))
                 .isFalse();
@@ -278,14 +272,14 @@ final class HealthIssueCoverageTest {
     void emptyReplicaIsShownAsUninitializedAndKeepsItsJsonRole() throws IOException {
         cluster.exposeGroups("lost");
 
-        assertThat(run("cluster", "status").out()).contains("UNINITIALIZED").doesNotContain("UNBORN");
-        assertThat(run("cluster", "status", "-o", "json").json().findValuesAsText("role"))
+        assertThat(run("cluster status").out()).contains("UNINITIALIZED").doesNotContain("UNBORN");
+        assertThat(run("cluster status -o json").json().findValuesAsText("role"))
                 .contains("UNBORN");
     }
 
     private Set<String> explainedIssues(String group) throws IOException {
         return issueNames(
-                run("group", "explain", group, "--for=1ms", "-o", "json").json().get("reasons"));
+                run("group explain", group, "--for=1ms", "-o", "json").json().get("reasons"));
     }
 
     @Test
@@ -336,12 +330,12 @@ final class HealthIssueCoverageTest {
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(issueNames(overview(console).path("troubles")))
                             .containsExactly("NO_BROKER "));
-            assertThat(issueNames(run("cluster", "status", "-o", "json").json().get("troubles")))
+            assertThat(issueNames(run("cluster status -o json").json().get("troubles")))
                     .containsExactly("NO_BROKER ");
         }
     }
 
-    /** After a change, also one that fails, the console looks again at once. */
+    /** Also requests a refresh: the console polls immediately after any change, even a failed one. */
     private JsonNode overview(WebConsoleServer console) throws Exception {
         JsonNode overview = new ObjectMapper().readTree(callConsole(console, "api/overview", Optional.empty()));
         if (overview.path("at").asLong() != refreshRequestedAt) {
@@ -365,11 +359,11 @@ final class HealthIssueCoverageTest {
         List<JsonNode> issues = new ArrayList<>();
         for (String[] scene : List.of(ALL_GROUPS, new String[0])) {
             cluster.exposeGroups(scene);
-            run("cluster", "status", "-o", "json").json().get("troubles").forEach(issues::add);
+            run("cluster status -o json").json().get("troubles").forEach(issues::add);
         }
         cluster.exposeGroups("shop");
         for (String group : List.of("fails", "filtered", "fewer", "grows", "stays", "shrinks", "late", "well")) {
-            run("group", "explain", group, "--for=1ms", "-o", "json")
+            run("group explain", group, "--for=1ms", "-o", "json")
                     .json()
                     .get("reasons")
                     .forEach(issues::add);
@@ -385,11 +379,10 @@ final class HealthIssueCoverageTest {
     void alertThresholdsMatchHealthCheckThresholds() throws IOException {
         String file = Files.readString(ALERTS);
 
-        assertThat(Run.of("generate", "alerts").out())
+        assertThat(Run.of("generate alerts").out())
                 .as("argosy generate alerts makes the file")
                 .isEqualTo(file);
-        assertThat(Run.of("generate", "alerts", "--lag-threshold=5m").out())
-                .isEqualTo(file.replace(") > 900", ") > 300"));
+        assertThat(Run.of("generate alerts --lag-threshold=5m").out()).isEqualTo(file.replace(") > 900", ") > 300"));
         assertThat(AlertThreshold.values())
                 .flatExtracting(AlertThreshold::alerts)
                 .isSubsetOf(alerts.keySet());

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What the console's script makes of troubles on a Chinese page. Node.js runs it. */
+/** Renders health issues in Chinese by running the console's script in Node.js. */
 final class HealthIssueTexts {
 
     private static final Path PAGES = Path.of("../console/src/main/resources/io/argosy/console/web");
@@ -27,13 +27,13 @@ final class HealthIssueTexts {
             console.log(JSON.stringify(JSON.parse(fs.readFileSync('troubles.json')).map(t => [issueTitle(t).join(''), ...issueTexts(t)])));
             """;
 
-    /** With its arguments: it ends where the sentence goes on. */
+    /** Matches a command with its arguments, up to where the sentence continues. */
     private static final Pattern COMMAND = Pattern.compile(
             "(?<=')argosy [^']*(?=')|argosy .*?(?= (?:says|tells|measures|ends|shows|takes) |\"|\\.?$)");
 
     private HealthIssueTexts() {}
 
-    /** Sentences that are English, lack a figure, or lack a command that the English ones have. */
+    /** Returns the texts that are untranslated, lack a value, or lack a command of the English text. */
     static List<String> translationErrors(List<JsonNode> issues, Path directory)
             throws IOException, InterruptedException {
         JsonNode shown = renderInChinese(issues, directory);

@@ -9,15 +9,13 @@ import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A name server without brokers, as after an outage: an empty list would be a false answer. */
+/** A name server without brokers, as after an outage, where an empty list would be misleading. */
 final class NoBrokersTest {
 
     private static final List<String> COMMANDS = List.of(
@@ -54,11 +52,8 @@ final class NoBrokersTest {
         reservation.close();
     }
 
-    private Run run(String command, String... more) {
-        List<String> words = new ArrayList<>(Arrays.asList(command.split(" ", -1)));
-        words.addAll(List.of(more));
-        words.addAll(List.of("-e", namesrv.clientAddress().toString(), "--secret-file", secret.toString()));
-        return Run.of(words.toArray(String[]::new));
+    private Run run(String... args) {
+        return Run.withOptions(args, "-e", namesrv.clientAddress().toString(), "--secret-file", secret.toString());
     }
 
     @Test

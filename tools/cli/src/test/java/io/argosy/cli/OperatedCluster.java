@@ -4,7 +4,7 @@ import io.argosy.embedded.DevCluster;
 import io.argosy.embedded.DevPorts;
 import java.nio.file.Path;
 
-/** A cluster in this process that has all features, and its operator, who knows the cluster secret. */
+/** A cluster in this process that runs commands with the cluster secret. */
 public final class OperatedCluster implements AutoCloseable {
 
     private final DevCluster cluster;
@@ -29,7 +29,6 @@ public final class OperatedCluster implements AutoCloseable {
         return Run.asOperator(cluster, words);
     }
 
-    /** The same, and it must succeed. */
     public Run runOk(String... words) {
         return run(words).assertSucceeded();
     }

@@ -36,10 +36,10 @@ final class OperatorWarningsTest extends GrowingCluster {
     @Test
     void deletingAndReplacingAFifoTopicWarnsAboutOrder() throws IOException {
         json("topic create steps --type fifo --broker-group g1");
-        assertThat(run("topic delete steps").err()).contains("pause the topic's consumer groups");
+        run("topic delete steps").assertErrContains("pause the topic's consumer groups");
         assertFails(CliExitCodes.OK, "topic delete steps --yes", "pause the topic's consumer groups");
         json("topic create steps --type fifo --broker-group g1");
-        runOk("g1", "produce", "steps", "-m", "placed", "--message-group", "order-42");
+        runOk("g1", "produce steps -m placed --message-group order-42");
 
         assertFails(CliExitCodes.OK, "topic undelete steps --replace", "out of order");
     }
@@ -58,9 +58,8 @@ final class OperatorWarningsTest extends GrowingCluster {
                 CliExitCodes.OK,
                 "group create payers --attempts 3 --delays 1s,10s,1m --if-all-fail wait",
                 "within 11s");
-        assertThat(runOk("g1", "group", "alter", "payers", "--attempts", "4").err())
-                .doesNotContain("warning");
-        assertThat(runOk("g1", "group", "alter", "payers", "--attempts", "2", "--if-all-fail", "continue")
+        assertThat(runOk("g1", "group alter payers --attempts 4").err()).doesNotContain("warning");
+        assertThat(runOk("g1", "group alter payers --attempts 2 --if-all-fail continue")
                         .err())
                 .doesNotContain("warning");
     }

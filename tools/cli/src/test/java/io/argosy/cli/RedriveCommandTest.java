@@ -66,18 +66,12 @@ final class RedriveCommandTest extends GrowingCluster {
                     .setClientType(ClientType.PULL_CONSUMER)
                     .setGroup(Resource.newBuilder().setName(group))
                     .build();
-            assertThat(MessagingServiceGrpc.newBlockingStub(channel)
-                            .heartbeat(heartbeat)
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.OK);
+            var stub = MessagingServiceGrpc.newBlockingStub(channel);
+            assertThat(stub.heartbeat(heartbeat).getStatus().getCode()).isEqualTo(Code.OK);
             BlockingClientCall<FetchRequest, FetchResponse> fetch =
                     ClientCalls.blockingBidiStreamingCall(channel, BulkGrpc.getFetchMethod(), CallOptions.DEFAULT);
-            assertThat(fetch.write(FetchRequest.newBuilder()
-                            .setTopic("orders")
-                            .setOffset(offset)
-                            .build()))
-                    .isTrue();
+            var request = FetchRequest.newBuilder().setTopic("orders").setOffset(offset);
+            assertThat(fetch.write(request.build())).isTrue();
             return !fetch.read().getRuns(0).getPayload().isEmpty();
         } finally {
             channel.shutdownNow();
@@ -88,8 +82,8 @@ final class RedriveCommandTest extends GrowingCluster {
     @Order(1)
     void redriveWarnsAboutOtherConsumerGroupsUnlessLimitedToOneGroup() throws Exception {
         json("topic create orders --queues 1 --broker-group g1");
-        runOk("g1", "produce", "orders", "-m", "body");
-        runOk("g1", "produce", "orders", "-m", "body");
+        runOk("g1", "produce orders -m body");
+        runOk("g1", "produce orders -m body");
         for (String group : List.of("billing", "mail")) {
             json("group create " + group);
             json("group seek " + group + " orders --to-earliest");
@@ -98,7 +92,7 @@ final class RedriveCommandTest extends GrowingCluster {
 
         assertThat(json("dlq redrive billing --dry-run").get("otherGroups").toString())
                 .isEqualTo("[\"mail\"]");
-        assertThat(run("dlq redrive billing --dry-run").out()).contains("receive the messages again: mail.");
+        run("dlq redrive billing --dry-run").assertOutContains("receive the messages again: mail.");
         assertThat(text("dlq redrive billing --only-this-group --dry-run", "messages"))
                 .isEqualTo("1");
         JsonNode redriven = json("dlq redrive billing --only-this-group");
@@ -126,10 +120,10 @@ final class RedriveCommandTest extends GrowingCluster {
     void brokerGroupBelowTheFeatureLevelRejectsARedriveToOneGroup() throws Exception {
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "11");
         start(3);
-        await().untilAsserted(() ->
-                assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 11"));
+        await().untilAsserted(
+                        () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 11"));
         await().untilAsserted(() -> json("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
-        runOk("g3", "produce", "parcels", "-m", "body");
+        runOk("g3", "produce parcels -m body");
         json("group create packing");
         json("group seek packing parcels --to-earliest --broker-group g3");
         json("dlq move packing parcels 0 0 --broker-group g3");

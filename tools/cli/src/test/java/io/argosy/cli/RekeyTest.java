@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The cluster gets another secret while its users go on. */
+/** Rotates the cluster secret while the users keep their secrets. */
 final class RekeyTest {
 
     private static final String NEW_SECRET = "6".repeat(64);
@@ -32,8 +32,8 @@ final class RekeyTest {
     void start() throws IOException {
         groups = new ClusterSettingsGroups(directory, "a", "b");
         before = Files.readString(groups.secretFile);
-        assertThat(groups.run("user", "create", "shop").code()).isZero();
-        assertThat(groups.run("user", "secret", "shop").code()).isZero();
+        groups.run("user create shop").assertSucceeded();
+        groups.run("user secret shop").assertSucceeded();
     }
 
     private static ClusterSecret secret(String text) {
@@ -51,21 +51,20 @@ final class RekeyTest {
         UserSecretCipher stolen =
                 UserSecretCipher.of(settings(), secret(before)).orElseThrow();
 
-        Run run = groups.run("cluster", "rekey", "--end");
-
-        assertThat(run.code()).as(run.err()).isZero();
-        assertThat(run.out()).contains("remove the older secret and the --- line from the secret file");
+        groups.run("cluster rekey --end")
+                .assertSucceeded()
+                .assertOutContains("remove the older secret and the --- line from the secret file");
         assertThat(UserSecretCipher.of(settings(), secret(before))).isEmpty();
         UserSecretCipher cipher =
                 UserSecretCipher.of(settings(), secret(NEW_SECRET)).orElseThrow();
         assertThat(settings().getUsers(0).getSecretsList()).hasSize(2).allSatisfy(each -> {
             assertThat(cipher.decrypt(each)).isPresent();
-            assertThat(stolen.decrypt(each)).as("with the key of before").isEmpty();
+            assertThat(stolen.decrypt(each)).as("with the old key").isEmpty();
         });
 
         Files.writeString(groups.secretFile, NEW_SECRET);
         groups.reloadSecretFile();
-        assertThat(groups.run("user", "create", "other").code()).isZero();
+        groups.run("user create other").assertSucceeded();
     }
 
     @Test
@@ -73,16 +72,13 @@ final class RekeyTest {
         ClusterSettings unchanged = settings();
         Files.writeString(groups.secretFile, before + "\n---\n" + NEW_SECRET + "\n");
 
-        Run run = groups.run("cluster", "rekey", "--end");
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run.err()).contains("replica a/1, replica b/1").contains("nothing was changed");
+        groups.run("cluster rekey --end")
+                .assertFailed(CliExitCodes.REJECTED, "replica a/1, replica b/1", "nothing was changed");
         assertThat(settings()).isEqualTo(unchanged);
     }
 
     @Test
     void rekeyRequiresTheNewSecretInTheSecretFile() {
-        assertThat(groups.run("cluster", "rekey", "--end").err())
-                .contains("Add a line with --- and a line with the new secret");
+        groups.run("cluster rekey --end").assertErrContains("Add a line with --- and a line with the new secret");
     }
 }

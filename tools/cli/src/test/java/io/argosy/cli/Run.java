@@ -10,13 +10,17 @@ import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** One command, run in this process, and what it printed. */
+/**
+ * The exit code and output of a command that ran in this process. In every argument list, the first element is split at
+ * spaces and the others are passed unchanged: {@code Run.of("produce orders -m", "two words")}.
+ */
 public record Run(int code, String out, String err) {
 
     public static Run of(String... args) {
@@ -24,7 +28,29 @@ public record Run(int code, String out, String err) {
     }
 
     public static Run withOptions(String[] command, String... options) {
-        return of(Stream.concat(Stream.of(command), Stream.of(options)).toArray(String[]::new));
+        return of(concat(command, options));
+    }
+
+    /** Splits the first argument at spaces. */
+    public static String[] words(String... args) {
+        return args.length == 0 ? args : concat(args[0].split(" ", -1), Arrays.copyOfRange(args, 1, args.length));
+    }
+
+    public static String[] concat(String[] first, String... second) {
+        return Stream.concat(Stream.of(first), Stream.of(second)).toArray(String[]::new);
+    }
+
+    /** Parses connection options without running a command. */
+    public static ClusterConnectionOptions connectionOptions(String... args) {
+        StubCommand command = new StubCommand();
+        new CommandLine(command).parseArgs(words(args));
+        return command.connection;
+    }
+
+    @CommandLine.Command
+    private static final class StubCommand {
+        @CommandLine.Mixin
+        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     private static Run writingTo(StringWriter out, StringWriter err, String... args) {
@@ -50,7 +76,7 @@ public record Run(int code, String out, String err) {
 
     /** Returns the exit code. A command without {@code --timeout} gets {@link TestClusters#TIMEOUT}. */
     public static int execute(PrintWriter out, PrintWriter err, String... args) {
-        return ArgosyMain.commandLineFor(args)
+        return ArgosyMain.commandLineFor(words(args))
                 .setOut(out)
                 .setErr(err)
                 .setExecutionStrategy(parsed -> {
@@ -59,16 +85,20 @@ public record Run(int code, String out, String err) {
                                     .ifPresent(options -> options.setDefaultTimeout(TestClusters.TIMEOUT)));
                     return new CommandLine.RunLast().execute(parsed);
                 })
-                .execute(args);
+                .execute(words(args));
     }
 
-    /** By the operator of the cluster, who knows its secret. */
+    /** Runs a command with the cluster secret. */
     public static Run asOperator(DevCluster cluster, String... args) {
-        String secretFile = cluster.secretFile().toString();
-        return withOptions(args, "--endpoints", cluster.endpoints(), "--secret-file", secretFile);
+        return of(operatorArgs(cluster, args));
     }
 
-    /** For commands that each wait out a time; what they printed is in their order. */
+    public static String[] operatorArgs(DevCluster cluster, String... args) {
+        String secretFile = cluster.secretFile().toString();
+        return concat(args, "--endpoints", cluster.endpoints(), "--secret-file", secretFile);
+    }
+
+    /** Runs commands that each wait for a timeout, and returns their results in the same order. */
     public static List<Run> inParallel(List<Supplier<Run>> commands) {
         return ParallelRequests.start(commands, Supplier::get).stream()
                 .map(Supplier::get)
@@ -80,6 +110,15 @@ public record Run(int code, String out, String err) {
         return new ObjectMapper().readTree(out);
     }
 
+    /** Returns the rows of a list that was printed as JSON. */
+    public JsonNode items() throws IOException {
+        return json().get("items");
+    }
+
+    public List<String> lines() {
+        return out.lines().toList();
+    }
+
     public String text(String jsonField) throws IOException {
         return json().get(jsonField).asText();
     }
@@ -89,12 +128,25 @@ public record Run(int code, String out, String err) {
     }
 
     public Run assertSucceeded() {
-        assertThat(code).as("%s", this).isZero();
-        return this;
+        return assertExitCode(0);
     }
 
     public void assertFailed(int exitCode, String... errorParts) {
-        assertThat(code).as("%s", this).isEqualTo(exitCode);
-        assertThat(err).contains(errorParts);
+        assertExitCode(exitCode).assertErrContains(errorParts);
+    }
+
+    public Run assertExitCode(int expected) {
+        assertThat(code).as("%s", this).isEqualTo(expected);
+        return this;
+    }
+
+    public Run assertOutContains(String... parts) {
+        assertThat(out).as("standard error: %s", err).contains(parts);
+        return this;
+    }
+
+    public Run assertErrContains(String... parts) {
+        assertThat(err).contains(parts);
+        return this;
     }
 }

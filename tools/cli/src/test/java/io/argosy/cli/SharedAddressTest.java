@@ -95,8 +95,8 @@ final class SharedAddressTest {
                 .until(() -> broker(1).node().bootstrap().join() != null);
         TestClusters.awaitReady(brokers.values(), namesrv);
         balancer.setTargetPort(broker(leader() % 3 + 1).clientAddress().port());
-        runWithSecret("user", "create", "root", "--superuser", "--secret-from", userSecretFile.toString());
-        runWithSecret("user", "create", "guest", "--secret-from", userSecretFile.toString());
+        runWithSecret("user create root --superuser --secret-from", userSecretFile.toString());
+        runWithSecret("user create guest --secret-from", userSecretFile.toString());
     }
 
     private Broker startBroker(int id, SortedMap<Integer, ReplicaAddresses> internal) {
@@ -195,20 +195,18 @@ final class SharedAddressTest {
     @Test
     @Order(3)
     void cliReportsEachReplicaAndSendsMessages() throws IOException {
-        assertThat(runViaBalancer("cluster", "status", "-o", "json").json().findValuesAsText("role"))
+        assertThat(runViaBalancer("cluster status -o json").json().findValuesAsText("role"))
                 .map(String::toLowerCase)
                 .containsExactlyInAnyOrder("leader", "follower", "follower");
-        assertThat(runViaBalancer("produce", "cli", "-m", "hello").code()).isZero();
-        assertThat(runViaBalancer("consume", "cli", "--group", "cli", "--count", "1")
-                        .out())
-                .contains("hello");
+        runViaBalancer("produce cli -m hello").assertSucceeded();
+        runViaBalancer("consume cli --group cli --count 1").assertOutContains("hello");
     }
 
     @Test
     @Order(4)
     void leaderChecksThePermissionsOfAForwardedProducer() {
-        runWithSecret("acl", "grant", "guest", "subscribe", "topic:cli");
-        runWithSecret("cluster", "access", "on", "--yes");
+        runWithSecret("acl grant guest subscribe topic:cli");
+        runWithSecret("cluster access on --yes");
         try (ArgosyClient client = client("guest");
                 Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(Message.of("cli", new byte[1])))
@@ -264,9 +262,7 @@ final class SharedAddressTest {
         int stopped = 1 + 2 + 3 - brokers.firstKey() - brokers.lastKey();
         Path out = directory.resolve("bundle.zip");
 
-        Run run = runViaBalancer("support-bundle", "--out", out.toString());
-
-        assertThat(run.code()).as(run.err()).isEqualTo(CliExitCodes.PARTIAL);
+        runViaBalancer("support-bundle --out", out.toString()).assertExitCode(CliExitCodes.PARTIAL);
         Map<String, String> files = Bundles.unpack(Files.readAllBytes(out));
         assertThat(files.get("README.txt")).contains("- replica g1/" + stopped + ": ");
         assertThat(files).doesNotContainKey("g1/replica-" + stopped + "/metrics.txt");

@@ -1,11 +1,13 @@
 package io.argosy.cli;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
 import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ClusterReadiness;
+import io.argosy.broker.ReplicaAddresses;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.MessageListener;
@@ -16,9 +18,12 @@ import io.argosy.embedded.DevPorts;
 import io.argosy.namesrv.Namesrv;
 import io.argosy.raft.RaftConfig;
 import io.argosy.raft.node.FatalErrorHandler;
+import io.argosy.server.config.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
 import java.util.function.UnaryOperator;
 
 /** Starts the clusters that tests run in their own JVM, on claimed ports and with relaxed timing. */
@@ -57,12 +62,31 @@ public final class TestClusters {
         return ArgosyClient.builder().endpoints(endpoints).requestTimeout(TIMEOUT);
     }
 
+    public static SimpleConsumer simpleConsumer(ArgosyClient client, String group, String topic) {
+        return client.simpleConsumer(group).subscribe(topic).build();
+    }
+
     public static SimpleConsumer simpleConsumer(ArgosyClient client, String group, String topic, Duration wait) {
         return client.simpleConsumer(group).subscribe(topic).awaitDuration(wait).build();
     }
 
     public static PushConsumer pushConsumer(ArgosyClient client, String group, String topic, MessageListener listener) {
         return client.pushConsumer(group).subscribe(topic).listener(listener).build();
+    }
+
+    /** Starts a broker whose fatal errors throw instead of halting the JVM. */
+    static Broker startBroker(BrokerConfig config) {
+        return Broker.start(config, (exitCode, cause) -> {
+            throw new AssertionError("replica " + config.group() + "/" + config.replica() + " failed", cause);
+        });
+    }
+
+    /** Starts one of three replicas, with its data in the subdirectory {@code broker-ID}. */
+    public static Broker startReplica(
+            int id, SortedMap<Integer, ReplicaAddresses> replicas, Path root, Path secret, List<HostPort> nameServers) {
+        HostPort ops = requireNonNull(replicas.get(id)).client().withPort(0);
+        return startBroker(BrokerConfig.local(id, replicas, ops, root.resolve("broker-" + id), secret, nameServers)
+                .withRaft(raftConfig(3)));
     }
 
     /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */

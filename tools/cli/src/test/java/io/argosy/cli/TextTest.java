@@ -16,7 +16,7 @@ import java.nio.charset.Charset;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Text passes the command line as it is, whatever the locale; only a terminal is spared what would command it. */
+/** Text passes through the CLI unchanged in any locale. Control characters are escaped only on a terminal. */
 final class TextTest {
 
     private static final String REPLACEMENT_CHARS = "\uFFFD\uFFFD";

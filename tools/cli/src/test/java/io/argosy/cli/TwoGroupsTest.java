@@ -30,10 +30,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** Topics and consumer groups in two broker groups: any address answers for all. */
+/** Topics and consumer groups in two broker groups, through the address of either. */
 final class TwoGroupsTest extends GrowingCluster {
 
-    /** A broker group hears of a topic in another one a moment later, and commands wait only briefly for that. */
+    /** Routes reach the other broker groups with a delay, and commands wait only briefly for that. */
     private void awaitRoutes(String topic) {
         for (String group : brokers.keySet()) {
             await().ignoreExceptionsInstanceOf(ArgosyException.class)
@@ -41,7 +41,7 @@ final class TwoGroupsTest extends GrowingCluster {
         }
     }
 
-    /** Their number in each broker group. Asks with a new client: a client remembers what it was told. */
+    /** Returns the queue count of each broker group. Uses a new client, because clients cache routes. */
     private Map<String, Long> queueCountsAt(String group, String topic) {
         Map<String, Long> counts = new TreeMap<>();
         try (ArgosyClient client = client(group)) {
@@ -65,7 +65,7 @@ final class TwoGroupsTest extends GrowingCluster {
                 .sum();
     }
 
-    /** Takes so many, from one broker group after the other. */
+    /** Receives and acknowledges the given number of messages. */
     private void receive(String topic, String group, long count) {
         awaitRoutes(topic);
         Set<String> ids = new HashSet<>();
@@ -85,12 +85,12 @@ final class TwoGroupsTest extends GrowingCluster {
     void messageReachesTheBrokerGroupOfItsTopicThroughAnyServer() throws IOException {
         json("topic create orders --broker-group g2");
         awaitRoutes("orders");
-        runOk("g1", "produce", "orders", "-m", "an order");
+        runOk("g1", "produce orders -m", "an order");
         assertThat(sumQueueField("orders", "messages")).isEqualTo(Map.of("g2", 1L));
 
-        // Nor do two groups create the same unknown topic.
-        runOk("g2", "produce", "fresh", "-m", "a message");
-        runOk("g1", "produce", "fresh", "-m", "another one");
+        // An unknown topic is auto-created in only one broker group.
+        runOk("g2", "produce fresh -m", "a message");
+        runOk("g1", "produce fresh -m", "another one");
         assertThat(sumQueueField("fresh", "messages").values()).containsExactly(2L);
     }
 
@@ -117,16 +117,16 @@ final class TwoGroupsTest extends GrowingCluster {
         assertFails(CliExitCodes.USAGE, "group seek billing both --to-offset 0", "--broker-group");
         assertThat(text("group pause billing --for 1h", "brokerGroup")).isEqualTo("g1,g2");
         assertThat(text("dlq redrive billing", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(run("raft status").out()).contains("group g1, term", "group g2, term");
-        assertThat(run("raft scrub").out()).contains("replica g1/1: ", "replica g2/1: ");
+        run("raft status").assertOutContains("group g1, term", "group g2, term");
+        run("raft scrub").assertOutContains("replica g1/1: ", "replica g2/1: ");
 
         for (String group : List.of("g1", "g2")) {
             json("topic create of-" + group + " --broker-group " + group);
             awaitRoutes("of-" + group);
             runOk("g1", "produce", "of-" + group, "-m", "x", "-k", "order-7");
         }
-        assertThat(run("message query --key order-7").out()).contains("of-g1", "of-g2");
-        runOk("g1", "produce", "of-g2", "-m", "later", "--after", "1h");
+        run("message query --key order-7").assertOutContains("of-g1", "of-g2");
+        runOk("g1", "produce of-g2 -m later --after 1h");
         json("timer recall " + json("timer list").at("/items/0/recallHandle").asText());
 
         json("topic create short-lived --groups 2");
@@ -158,12 +158,12 @@ final class TwoGroupsTest extends GrowingCluster {
                 CompletableFuture.runAsync(() -> sendUntil(stop, acknowledged), Background.THREADS);
         try {
             awaitMoreAcks(acknowledged);
-            assertThat(run("topic delete sales --yes").out()).contains("'argosy topic undelete sales' restores it");
+            run("topic delete sales --yes").assertOutContains("'argosy topic undelete sales' restores it");
             await().until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
 
             assertFails(CliExitCodes.REJECTED, "topic undelete sales", "the name is taken");
-            assertThat(run("topic undelete sales --replace").out())
-                    .contains("the offsets of accounts", "argosy topic undelete --as=sales-new sales");
+            run("topic undelete sales --replace")
+                    .assertOutContains("the offsets of accounts", "argosy topic undelete --as=sales-new sales");
             awaitMoreAcks(acknowledged);
         } finally {
             stop.set(true);
@@ -195,7 +195,7 @@ final class TwoGroupsTest extends GrowingCluster {
         json("topic create stock --groups 2 --queues 2");
         QueueRef queue = new QueueRef("stock", "g2", 0);
         awaitRoutes("stock");
-        runOk("g1", "produce", "stock", "--count", "3", "--queue", "1");
+        runOk("g1", "produce stock --count 3 --queue 1");
         try (ArgosyClient client = client("g1");
                 PullConsumer before = client.pullConsumer("counters").build()) {
             before.commit(queue, 1);
@@ -205,9 +205,9 @@ final class TwoGroupsTest extends GrowingCluster {
         String oldId = deleted("topic", "stock", "g2").get(0);
         json("topic create stock --groups 2 --queues 2");
         awaitRoutes("stock");
-        runOk("g1", "produce", "stock", "--count", "2", "--queue", "1");
+        runOk("g1", "produce stock --count 2 --queue 1");
 
-        // Only g2 knows of it.
+        // Only g2 knows this consumer.
         try (ArgosyClient client = client("g1");
                 PullConsumer running = client.pullConsumer("counters").build()) {
             running.assign(queue, 2);
@@ -222,13 +222,13 @@ final class TwoGroupsTest extends GrowingCluster {
             assertThat(deleted("topic", "stock", "g2")).containsExactly(oldId);
             assertThat(deleted("topic", "stock", "g1")).isEqualTo(inFirst);
 
-            // The same in two steps; but the topic that it has read may come back under it.
+            // Replacing in two steps is rejected too, but the topic that the consumer has read can be restored.
             json("topic delete stock --yes --broker-group g2");
             assertFails(
                     CliExitCodes.REJECTED,
                     "topic undelete stock --broker-group g2 --id " + oldId,
                     " of consumer group counters");
-            // Nor may one of another name, though it was deleted later.
+            // A topic of another name is rejected, although it was deleted later.
             json("topic create spare --broker-group g2");
             json("topic delete spare --yes");
             assertFails(
@@ -267,9 +267,11 @@ final class TwoGroupsTest extends GrowingCluster {
         assertThat(run("topic undelete bills").out()).contains("was restored").doesNotContain("transaction");
         json("topic delete bills --yes");
 
-        assertThat(run("topic undelete bills --as bills-old").out())
-                .contains("1 open transaction: producers of bills receive no status checks", "argosy txn list")
-                .contains("consumers of bills do not read the restored topic. Subscribe them to bills-old too");
+        run("topic undelete bills --as bills-old")
+                .assertOutContains(
+                        "1 open transaction: producers of bills receive no status checks",
+                        "argosy txn list",
+                        "consumers of bills do not read the restored topic. Subscribe them to bills-old too");
         json("txn commit " + json("txn list").at("/items/0/transactionId").asText());
         await().until(() -> messages("bills-old") == 1);
     }
@@ -277,8 +279,7 @@ final class TwoGroupsTest extends GrowingCluster {
     private List<String> ids(String topic) throws IOException {
         List<String> ids = new ArrayList<>();
         ObjectMapper mapper = new ObjectMapper();
-        for (String line :
-                run("consume " + topic + " --until-end -o jsonl").out().lines().toList()) {
+        for (String line : run("consume " + topic + " --until-end -o jsonl").lines()) {
             ids.add(mapper.readTree(line).path("messageId").asText());
         }
         return ids;
@@ -288,7 +289,7 @@ final class TwoGroupsTest extends GrowingCluster {
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
             await().forever().pollInterval(Duration.ofMillis(20)).until(() -> {
-                // One that fails promises nothing.
+                // A failed send gives no guarantee.
                 producer.sendAsync(Message.of("sales", new byte[10]))
                         .handle((receipt, failure) -> failure == null && acknowledged.add(receipt.messageId()))
                         .join();
@@ -320,7 +321,7 @@ final class TwoGroupsTest extends GrowingCluster {
                 var unused = producer.send(Message.of("growing", new byte[100]));
             } while (!spread.isDone());
         }
-        assertThat(spread.get().code()).as(spread.get().err()).isZero();
+        spread.get().assertSucceeded();
         produceToAllBrokerGroups("growing");
 
         assertThat(sumQueueField("growing", "")).isEqualTo(Map.of("g1", 2L, "g2", 2L));
@@ -329,7 +330,7 @@ final class TwoGroupsTest extends GrowingCluster {
         receive("growing", "away", messages("growing"));
         assertThat(json("topic spread growing").get("items").findValuesAsText("brokerGroup"))
                 .containsExactly("g1", "g2");
-        assertThat(run("produce growing -m x --queue 2").out()).contains("in queue 0 of broker group g2 at");
+        run("produce growing -m x --queue 2").assertOutContains("in queue 0 of broker group g2 at");
         assertThat(run("consume growing --from -1 --until-end").out()).containsPattern("g2:0/\\d+  x");
     }
 }

@@ -75,8 +75,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Servers that answer as a cluster would that has every trouble at once. Broker group {@code shop} has the consumer
- * groups, and well replicas; {@code unhealthyReplica}, {@code lost} and {@code split} have the troubles of replicas.
+ * Stub servers that simulate a cluster with every health issue at once. Broker group {@code shop} has the consumer
+ * groups and healthy replicas; {@code full}, {@code ill}, {@code lost} and {@code split} have the replica issues.
  */
 public final class UnhealthyCluster implements AutoCloseable {
 
@@ -86,14 +86,14 @@ public final class UnhealthyCluster implements AutoCloseable {
             "argosy_client_answer_bytes",
             "argosy_working_memory_bytes");
 
-    /** All that its replicas tell. */
+    /** The names of all gauges that the replicas report. */
     public static final List<String> GAUGES =
             gauges(0, alert -> 0).stream().map(GaugeValue::getName).toList();
 
     private static final long NOW_MILLIS = 1_700_000_000_000L;
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
-    /** Consumer groups move on with each. */
+    /** Consumer groups make progress with each poll. */
     final AtomicLong pollCount = new AtomicLong();
 
     private final ToDoubleFunction<String> limits;
@@ -107,10 +107,7 @@ public final class UnhealthyCluster implements AutoCloseable {
 
     private volatile List<String> visibleGroups = List.of();
 
-    /**
-     * @param limits from which value on an alert comes, by its name: {@code unhealthyReplica} is just beyond each, {@code shop} just
-     *     within
-     */
+    /** @param limits the threshold of each alert; {@code ill} is just beyond it, {@code shop} just within */
     UnhealthyCluster(Path directory, ToDoubleFunction<String> limits) throws IOException {
         this.limits = limits;
         secretFile = StandaloneNameServer.secret(directory);
@@ -164,7 +161,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                 replicaView(2, nowhere));
     }
 
-    /** From now on the name server knows these broker groups alone. */
+    /** Makes the name server list only these broker groups. */
     void exposeGroups(String... names) {
         visibleGroups = List.of(names);
     }
@@ -193,18 +190,14 @@ public final class UnhealthyCluster implements AutoCloseable {
                 .setConnected(true);
     }
 
-    /** @param rest answers other requests; what it leaves out gets an empty answer */
+    /** @param rest responds to all other requests; an empty result gives the default response */
     private ReplicaView.Builder replica(
             int id, DescribeReplicaResponse.Builder own, Function<Object, Optional<Message>> rest) throws IOException {
         DescribeReplicaResponse described = own.build();
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
-        for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
-            add(
-                    service,
-                    method,
-                    request ->
-                            request instanceof DescribeReplicaRequest ? Optional.of(described) : rest.apply(request));
-        }
+        Function<Object, Optional<Message>> respond =
+                request -> request instanceof DescribeReplicaRequest ? Optional.of(described) : rest.apply(request);
+        AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> add(service, method, respond));
         NettyServerBuilder guarded = PeerEndpoints.listener(ANY_PORT, 4 << 20);
         new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
                 .secureListener(guarded);
@@ -229,7 +222,6 @@ public final class UnhealthyCluster implements AutoCloseable {
         }));
     }
 
-    /** As an older program: what is no answer to the call stands for "not implemented". */
     /** The broker group {@code shop} hosts the same FIFO topic. */
     private static Optional<Message> withFifoTopic(Object request) {
         return request instanceof ListTopicsRequest
@@ -239,6 +231,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                 : Optional.empty();
     }
 
+    /** Simulates an older broker: a response of the wrong type stands for "not implemented". */
     private static Optional<Message> withoutTransactions(Object request) {
         return request instanceof ListTransactionsRequest asked ? Optional.of(asked) : Optional.empty();
     }
@@ -306,7 +299,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         return own;
     }
 
-    /** @param share of each limit */
+    /** @param share the fraction of each threshold that is used */
     private DescribeReplicaResponse.Builder withResourceUse(DescribeReplicaResponse.Builder own, double share) {
         return own.addAllGauges(gauges(share, limits))
                 .setClockAheadMillis((long) (1000 * share * limits.applyAsDouble("ArgosyClockWrong")))
@@ -341,7 +334,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                 .build();
     }
 
-    // ---- consumer groups, each named after its trouble ----
+    // ---- consumer groups, each named after its health issue ----
 
     private Optional<Message> shopResponse(Object request) {
         if (request instanceof ListGroupsRequest list) {
@@ -445,7 +438,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         return GroupFigures.newBuilder().setName(name).setClients(1);
     }
 
-    /** With five messages that are too young to be late. */
+    /** Returns a consumer group with five unread messages that are too recent to count as lagging. */
     private static GroupFigures.Builder groupWithSmallLag(
             String name, UnaryOperator<GroupTopicFigures.Builder> trouble) {
         return healthyGroup(name)

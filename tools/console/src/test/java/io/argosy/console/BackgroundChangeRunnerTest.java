@@ -3,6 +3,7 @@ package io.argosy.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -12,11 +13,11 @@ import org.junit.jupiter.api.Test;
 final class BackgroundChangeRunnerTest {
 
     private final BackgroundChangeRunner changeRunner = new BackgroundChangeRunner(Duration.ZERO);
-    private final CompletableFuture<ClusterChangeRunner.ChangeOutput> changeResult = new CompletableFuture<>();
+    private final CompletableFuture<ChangeOutput> changeResult = new CompletableFuture<>();
 
     @AfterEach
     void stop() {
-        changeResult.complete(new ClusterChangeRunner.ChangeOutput(0, "", ""));
+        changeResult.complete(new ChangeOutput(0, "", ""));
         changeRunner.close();
     }
 
@@ -39,7 +40,7 @@ final class BackgroundChangeRunnerTest {
     void consoleWithoutLoginsCanOccupyAndReleaseAllSlots() {
         assertThat(occupySlots("")).isEqualTo(16);
 
-        ClusterChangeRunner.ChangeOutput done = new ClusterChangeRunner.ChangeOutput(0, "", "");
+        ChangeOutput done = new ChangeOutput(0, "", "");
         changeResult.complete(done);
 
         await().until(

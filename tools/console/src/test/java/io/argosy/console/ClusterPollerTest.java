@@ -10,6 +10,7 @@ import io.argosy.admin.health.ConsumerGroupHealth;
 import io.argosy.admin.health.HealthIssue;
 import io.argosy.admin.health.HealthIssueKind;
 import io.argosy.console.CachedClusterSnapshot.GroupSummary;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** What the console makes of several looks at a cluster. */
+/** The snapshots and rates that the console derives from successive polls. */
 class ClusterPollerTest {
 
     private static final int RESOURCE_COUNT = 10_000;
@@ -28,10 +29,9 @@ class ClusterPollerTest {
     private final ArrayNode groups = JsonDocuments.MAPPER.createArrayNode();
     private final ArrayNode deadLetters = JsonDocuments.MAPPER.createArrayNode();
     private final List<String> executedCommands = new ArrayList<>();
-    private ClusterChangeRunner.ChangeOutput status = new ClusterChangeRunner.ChangeOutput(0, "{}", "");
+    private ChangeOutput status = new ChangeOutput(0, "{}", "");
     private int exitCode;
-    private ClusterChangeRunner.ChangeOutput accessModeOutput =
-            new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"off\"}", "");
+    private ChangeOutput accessModeOutput = new ChangeOutput(0, "{\"access\": \"off\"}", "");
     private long nowMillis = Duration.ofDays(20_000).toMillis();
 
     private final ClusterQueryRunner queryRunner =
@@ -41,7 +41,7 @@ class ClusterPollerTest {
     private final ClusterPoller poller =
             new ClusterPoller(queryRunner, () -> Instant.ofEpochMilli(nowMillis), Duration.ZERO);
 
-    private ClusterChangeRunner.ChangeOutput respond(List<String> words, boolean json) {
+    private ChangeOutput respond(List<String> words, boolean json) {
         ObjectNode out = JsonDocuments.object();
         executedCommands.add(String.join(" ", words));
         switch (String.join(" ", words)) {
@@ -55,11 +55,10 @@ class ClusterPollerTest {
                 return accessModeOutput;
             }
             default -> {
-                return new ClusterChangeRunner.ChangeOutput(0, "{}", "");
+                return new ChangeOutput(0, "{}", "");
             }
         }
-        return new ClusterChangeRunner.ChangeOutput(
-                exitCode, out.toString(), exitCode == 0 ? "" : "warning: broker group g2 is left out");
+        return new ChangeOutput(exitCode, out.toString(), exitCode == 0 ? "" : "warning: broker group g2 is left out");
     }
 
     private static ObjectNode row(ArrayNode items, String name, String brokerGroup) {
@@ -82,20 +81,20 @@ class ClusterPollerTest {
         return poller.snapshot().group("billing").orElseThrow();
     }
 
-    /** The cluster comes up while the console looks at it for the first time. */
+    /** The cluster starts during the console's first poll. */
     @Test
     void noDataIsShownUntilTheAccessControlModeIsKnown() {
-        accessModeOutput = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
+        accessModeOutput = new ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
         assertThat(poller.snapshot().cluster()).isEmpty();
         assertThat(poller.snapshot().problem()).hasValue("no broker answers");
 
-        accessModeOutput = new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"on\"}", "");
+        accessModeOutput = new ChangeOutput(0, "{\"access\": \"on\"}", "");
         poller.poll();
         assertThat(poller.snapshot().cluster()).isPresent();
         assertThat(poller.requiresLogin()).isTrue();
 
-        accessModeOutput = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
+        accessModeOutput = new ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
         assertThat(poller.snapshot().problem()).isEmpty();
         assertThat(poller.requiresLogin()).isTrue();
@@ -166,8 +165,7 @@ class ClusterPollerTest {
         assertThat(seen.measurements().consumeRate()).hasValue(13);
         assertThat(seen.measurements().arrivalRate()).hasValue(15);
         assertThat(List.of("orders", "refunds", "parcels"))
-                .map(topic ->
-                        api().handleRead("topics/" + topic, Map.of()).body().at("/readers/0"))
+                .map(topic -> page("topics/" + topic).at("/readers/0"))
                 .map(reader -> reader.get("state").asText() + " " + reader.get("lag") + " " + reader.get("taking"))
                 .containsExactly("KEEPS 0 10.0", "GROWS 20 3.0", "LEFT_TOPIC 5000 null");
     }
@@ -240,12 +238,8 @@ class ClusterPollerTest {
         ObjectNode counted =
                 row(deadLetters, "billing", "g1").put("letters", 58).put("waiting", 26);
         pollAfter(0);
-        Map<String, String> again = Map.of(
-                "counted",
-                api().handleRead("dead/billing", Map.of())
-                        .body()
-                        .path("counted")
-                        .asText());
+        Map<String, String> again =
+                Map.of("counted", page("dead/billing").path("counted").asText());
 
         JsonNode page = api().handleRead("dead/billing", again).body();
         assertThat(page.at("/figures/deadLetters").asInt()).isEqualTo(26);
@@ -264,16 +258,16 @@ class ClusterPollerTest {
         pollAfter(0);
         long seenMillis = nowMillis;
 
-        status = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
+        status = new ChangeOutput(3, "", "argosy: cannot connect");
         pollAfter(30);
 
-        JsonNode overview = api().handleRead("overview", Map.of()).body();
+        JsonNode overview = page("overview");
         assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_BROKER");
         assertThat(overview.path("at").asLong()).isEqualTo(seenMillis);
         assertThat(overview.path("marks").toString()).isEqualTo("{\"cluster\":{\"count\":1,\"kind\":\"wrong\"}}");
 
-        status = new ClusterChangeRunner.ChangeOutput(0, "{}", "");
-        exitCode = 3; // Brokers run, and a list cannot be had.
+        status = new ChangeOutput(0, "{}", "");
+        exitCode = 3; // Brokers are running, but the lists fail.
         pollAfter(5);
         assertThat(poller.snapshot().issues())
                 .extracting(HealthIssue::kind)
@@ -287,7 +281,7 @@ class ClusterPollerTest {
 
         pollAfter(0);
 
-        JsonNode topic = api().handleRead("topics", Map.of()).body();
+        JsonNode topic = page("topics");
         assertThat(topic.at("/items/0/messages").isNull()).isTrue();
         assertThat(topic.path("rate").isNull()).isTrue();
     }
@@ -305,12 +299,11 @@ class ClusterPollerTest {
         pollAfter(0);
         pollAfter(5);
 
-        JsonNode figures = api().handleRead("overview", Map.of()).body().path("figures");
+        JsonNode figures = page("overview").path("figures");
         assertThat(List.of("letters", "in", "out"))
                 .allMatch(sum -> figures.path(sum).isNull());
-        assertThat(api().handleRead("dead", Map.of()).body().path("items").findValuesAsText("name"))
-                .containsExactly("mailer", "warehouse");
-        JsonNode orders = api().handleRead("topics/orders", Map.of()).body();
+        assertThat(page("dead").path("items").findValuesAsText("name")).containsExactly("mailer", "warehouse");
+        JsonNode orders = page("topics/orders");
         assertThat(List.of("messages", "rate"))
                 .allMatch(sum -> orders.path("figures").path(sum).isNull());
         assertThat(orders.path("moreMayRead").asBoolean()).isTrue();
@@ -320,20 +313,16 @@ class ClusterPollerTest {
     void pagesListLeaderlessGroupsAndSkipQueriesWithoutBrokers() {
         laggingGroup(1);
         HealthIssue leaderless = new HealthIssue(HealthIssueKind.NO_LEADER, "g1", "no leader");
-        status = new ClusterChangeRunner.ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
+        status = new ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
         pollAfter(0);
-        assertThat(api().handleRead("transactions", Map.of())
-                        .body()
-                        .at("/leaderless/0")
-                        .asText())
-                .isEqualTo("g1");
+        assertThat(page("transactions").at("/leaderless/0").asText()).isEqualTo("g1");
 
-        status = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
+        status = new ChangeOutput(3, "", "argosy: cannot connect");
         pollAfter(5);
         executedCommands.clear();
 
         assertThat(List.of("transactions", "timers", "clients", "messages/01", "groups/billing", "dead/billing"))
-                .map(page -> api().handleRead(page, Map.of()).body())
+                .map(this::page)
                 .allMatch(page -> page.path("down").asBoolean() && page.has("failed"));
         assertThat(executedCommands).isEmpty();
     }
@@ -357,15 +346,19 @@ class ClusterPollerTest {
                     .body();
             assertThat(last.path("all").asInt()).isEqualTo(RESOURCE_COUNT);
             assertThat(last.path("items")).hasSize(10);
-            JsonNode first = api().handleRead(page, Map.of()).body();
+            JsonNode first = page(page);
             assertThat(first.path("items")).hasSize(PagedListJson.PAGE_SIZE);
             assertThat(first.toString()).hasSizeLessThan(100_000);
         }
-        assertThat(api().handleRead("overview", Map.of()).body().toString()).hasSizeLessThan(100_000);
-        JsonNode topic = api().handleRead("topics/topic-7", Map.of()).body();
+        assertThat(page("overview").toString()).hasSizeLessThan(100_000);
+        JsonNode topic = page("topics/topic-7");
         assertThat(topic.path("readers")).hasSize(PagedListJson.PAGE_SIZE);
         assertThat(topic.path("readerCount").asInt()).isEqualTo(RESOURCE_COUNT);
         assertThat(topic.path("wrong").asInt()).as("all that are late").isEqualTo(RESOURCE_COUNT - 10);
+    }
+
+    private JsonNode page(String path) {
+        return api().handleRead(path, Map.of()).body();
     }
 
     private ConsoleApiHandler api() {

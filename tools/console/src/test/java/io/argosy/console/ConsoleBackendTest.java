@@ -8,6 +8,7 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.UserCredential;
 import io.argosy.admin.query.ClusterQuery;
 import io.argosy.admin.query.QueryResult;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,7 @@ final class ConsoleBackendTest {
 
     @Test
     void unexpectedExceptionFailsTheChangeAndKeepsItsWarnings() {
-        ClusterChangeRunner.ChangeOutput response = backend.changes()
+        ChangeOutput response = backend.changes()
                 .run(
                         (admin, fanOut) -> {
                             fanOut.printNote("warning: first");

@@ -3,6 +3,7 @@ package io.argosy.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -68,11 +69,11 @@ final class GroupPageTest {
         }
     }
 
-    private ClusterChangeRunner.ChangeOutput respond(List<String> words, boolean json) {
+    private ChangeOutput respond(List<String> words, boolean json) {
         String groups = """
                 {"items": [{"name": "billing", "brokerGroup": "g1", "lag": %s, "lagSeconds": 90, "done": 10,
                   "inFlight": 700, "pendingRetries": 20, "clients": %s, "topics": ["orders"]}]}
                 """.formatted(lag, clients);
-        return new ClusterChangeRunner.ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
+        return new ChangeOutput(0, words.equals(List.of("group", "list")) ? groups : "{}", "");
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,16 +21,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The console of a cluster with access control. Commands are answered here. */
+/** The console of a scripted cluster with access control. */
 class LoginTest {
 
     private static final String LOGIN_BODY = "{\"user\": \"anna\", \"secret\": \"right\"}";
@@ -38,7 +38,10 @@ class LoginTest {
     private final HttpClient http = HttpClient.newHttpClient();
     private volatile Instant now = Instant.parse("2026-01-31T08:00:00Z");
     private volatile String accessMode = "log";
-    private Optional<WebConsoleServer> started = Optional.empty();
+
+    @AutoClose
+    private WebConsoleServer console;
+
     private String token = "";
     private String key = "";
     private String cookie = "";
@@ -47,8 +50,7 @@ class LoginTest {
         return ScriptedCluster.backend((words, json) -> {
             executedCommands.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
-                return new ClusterChangeRunner.ChangeOutput(
-                        4, "", "argosy: there is no user '" + user + "' with this secret");
+                return new ChangeOutput(4, "", "argosy: there is no user '" + user + "' with this secret");
             }
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
             String out = switch (String.join(" ", words)) {
@@ -59,7 +61,7 @@ class LoginTest {
                     user.isEmpty() ? "{\"items\": [{\"name\": \"payroll\", \"lag\": 7}]}" : "{\"items\": []}";
                 default -> json ? "{}" : "done";
             };
-            return new ClusterChangeRunner.ChangeOutput(0, out, "");
+            return new ChangeOutput(0, out, "");
         });
     }
 
@@ -67,16 +69,10 @@ class LoginTest {
     void start() throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setExecutor(Executors.newCachedThreadPool());
-        WebConsoleServer console = WebConsoleServer.start(
+        console = WebConsoleServer.start(
                 server, backendFor("", "right"), this::backendFor, () -> now, RandomGenerator.of("L64X128MixRandom"));
-        started = Optional.of(console);
         token = console.address("127.0.0.1").replaceFirst(".*token=", "");
         await().until(() -> requiredCredential().equals("user"));
-    }
-
-    @AfterEach
-    void stop() {
-        started.ifPresent(WebConsoleServer::close);
     }
 
     private String requiredCredential() throws Exception {
@@ -106,15 +102,14 @@ class LoginTest {
         List<Socket> anonymousSockets = new ArrayList<>();
         try {
             for (int i = 0; i < 64; i++) {
-                Socket socket = new Socket(
-                        InetAddress.getLoopbackAddress(), started.orElseThrow().port());
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), console.port());
                 anonymousSockets.add(socket);
                 socket.getOutputStream().write("GET / HTTP/1.1\r\n".getBytes(StandardCharsets.US_ASCII));
             }
 
             logIn();
 
-            // The user was served while the first of them was still there, not after its end.
+            // The first connection is still open, so the login did not have to wait for it to end.
             anonymousSockets.get(0).getOutputStream().write("Host: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             assertThat(anonymousSockets.get(0).getInputStream().readNBytes(12))
                     .asString(StandardCharsets.US_ASCII)
@@ -164,7 +159,7 @@ class LoginTest {
                 .isEqualTo(200);
     }
 
-    /** Browsers send the cookie with them if the page comes from another port of this host. */
+    /** Browsers attach the cookie to requests from a page on another port of this host. */
     @Test
     void crossSiteRequestCannotUseASessionOrLogIn() throws Exception {
         logIn();
@@ -211,8 +206,7 @@ class LoginTest {
     }
 
     private HttpRequest.Builder request(String path, String header, String sent) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                URI.create("http://127.0.0.1:" + started.orElseThrow().port() + path));
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + console.port() + path));
         if (!header.isEmpty()) {
             request.header(AccessTokenAuthenticator.HEADER, header);
         }

@@ -26,6 +26,7 @@ import io.argosy.admin.query.MessageFinder;
 import io.argosy.admin.query.QueryResult;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.internal.admin.BrokerGroupAdmin.ListedTopic;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
@@ -44,7 +45,7 @@ import java.util.Optional;
 interface ScriptedCluster {
 
     /** @param json true for a query, false for the command behind a button */
-    ClusterChangeRunner.ChangeOutput respond(List<String> args, boolean json);
+    ChangeOutput respond(List<String> args, boolean json);
 
     private static String command(ClusterQuery<?> query) {
         if (query instanceof FindMessages find) {
@@ -78,7 +79,7 @@ interface ScriptedCluster {
             @Override
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
             public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
-                ClusterChangeRunner.ChangeOutput response = runScript(script, query);
+                ChangeOutput response = runScript(script, query);
                 return new Response<>(
                         (R) toReport(query, parse(response)), response.exitCode() == CliExitCodes.OK, response.err());
             }
@@ -98,16 +99,15 @@ interface ScriptedCluster {
                         false));
     }
 
-    private static ClusterChangeRunner.ChangeOutput runScript(ScriptedCluster script, ClusterQuery<?> query) {
-        ClusterChangeRunner.ChangeOutput response =
-                script.respond(List.of(command(query).split(" ")), true);
+    private static ChangeOutput runScript(ScriptedCluster script, ClusterQuery<?> query) {
+        ChangeOutput response = script.respond(List.of(command(query).split(" ")), true);
         if (response.exitCode() != CliExitCodes.OK && response.exitCode() != CliExitCodes.PARTIAL) {
             throw new CommandFailure(response.exitCode(), response.err().replaceFirst("^argosy: ", ""));
         }
         return response;
     }
 
-    private static JsonNode parse(ClusterChangeRunner.ChangeOutput response) {
+    private static JsonNode parse(ChangeOutput response) {
         try {
             return JsonDocuments.MAPPER.readTree(response.out());
         } catch (JsonProcessingException e) {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each text in the scripts of the pages has its Chinese, with the same figures and names in it. */
+/** Each text in the console's scripts has a Chinese translation with the same placeholders. */
 final class TranslationsTest {
 
     private static final Path PAGES = Path.of("src/main/resources/io/argosy/console/web");

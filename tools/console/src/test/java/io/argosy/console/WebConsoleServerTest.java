@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.argosy.admin.format.JsonDocuments;
+import io.argosy.console.ClusterChangeRunner.ChangeOutput;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,7 +22,6 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -30,11 +30,11 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The console as browsers, and other sites' pages, see it. Commands are answered here. */
+/** Sends the requests of browsers and of cross-site pages to a console with a scripted cluster. */
 class WebConsoleServerTest {
 
     private static final String GROUPS = """
@@ -47,10 +47,13 @@ class WebConsoleServerTest {
 
     private final Queue<List<String>> executedCommands = new ConcurrentLinkedQueue<>();
     private final HttpClient http = HttpClient.newHttpClient();
-    private Optional<WebConsoleServer> started = Optional.empty();
+
+    @AutoClose
+    private WebConsoleServer console;
+
     private String token = "";
 
-    private ClusterChangeRunner.ChangeOutput respond(List<String> words, boolean json) {
+    private ChangeOutput respond(List<String> words, boolean json) {
         executedCommands.add(words);
         String out = switch (String.join(" ", words)) {
             case "dlq list" -> "{\"items\": [{\"name\": \"billing\", \"letters\": 3, \"waiting\": 2}]}";
@@ -71,11 +74,11 @@ class WebConsoleServerTest {
             default -> json ? "{}" : "done";
         };
         return words.contains("nothing")
-                ? new ClusterChangeRunner.ChangeOutput(4, "", "argosy: there is no such thing")
-                : new ClusterChangeRunner.ChangeOutput(0, out, "");
+                ? new ChangeOutput(4, "", "argosy: there is no such thing")
+                : new ChangeOutput(0, out, "");
     }
 
-    /** All stored at the same time, as those of a batch. */
+    /** Returns messages with the same store time, as in a batch. */
     private static String messages(int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> "{\"messageId\": \"" + i + "\", \"storedAt\": \"2026-01-31T12:00:00Z\"}")
@@ -86,27 +89,20 @@ class WebConsoleServerTest {
     void start() throws IOException, InterruptedException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setExecutor(Executors.newCachedThreadPool());
-        WebConsoleServer console = WebConsoleServer.start(
+        console = WebConsoleServer.start(
                 server,
                 ScriptedCluster.backend(this::respond),
                 (user, secret) -> ScriptedCluster.backend(this::respond),
                 InstantSource.system(),
                 RandomGenerator.of("L64X128MixRandom"));
-        started = Optional.of(console);
         URI entrance = URI.create(console.address("127.0.0.1"));
-        HttpResponse<String> entered =
-                http.send(HttpRequest.newBuilder(entrance).build(), BodyHandlers.ofString());
+        HttpResponse<String> entered = send(HttpRequest.newBuilder(entrance));
         assertThat(entered.body()).contains("app.js");
         assertThat(entered.headers().map())
                 .as("other programs on this host would get a cookie")
                 .doesNotContainKey("set-cookie");
         token = entrance.getQuery().replace("token=", "");
         await().until(() -> get("/api/overview").statusCode() == 200);
-    }
-
-    @AfterEach
-    void stop() {
-        started.ifPresent(WebConsoleServer::close);
     }
 
     @Test
@@ -188,7 +184,7 @@ class WebConsoleServerTest {
 
         assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_CONSUMER", "LETTERS");
         assertThat(overview.path("troubles").get(1).path("messages").asInt())
-                .as("letters that have not gone back")
+                .as("dead-letter messages that were not redriven")
                 .isEqualTo(2);
         JsonNode groups = json(get("/api/groups")).path("items");
         assertThat(groups.findValuesAsText("name")).containsExactly("billing", "old", "<b>mail</b>");
@@ -225,22 +221,17 @@ class WebConsoleServerTest {
         HttpRequest.Builder request = HttpRequest.newBuilder(address("/api/run"))
                 .POST(HttpRequest.BodyPublishers.ofString("{\"words\": [\"group\", \"resume\", \"billing\"]}"));
 
-        assertThat(http.send(request.build(), BodyHandlers.ofString()).statusCode())
-                .isEqualTo(401);
+        assertThat(send(request).statusCode()).isEqualTo(401);
         assertThat(executedCommands).doesNotContain(List.of("group", "resume", "billing"));
 
         request.header(AccessTokenAuthenticator.HEADER, token);
-        assertThat(json(http.send(request.build(), BodyHandlers.ofString()))
-                        .path("out")
-                        .asText())
-                .isEqualTo("done");
+        assertThat(json(send(request)).path("out").asText()).isEqualTo("done");
         assertThat(executedCommands).contains(List.of("group", "resume", "billing"));
     }
 
     @Test
     void rejectedCommandReturnsItsOwnErrorMessage() throws Exception {
-        HttpResponse<String> rejected = http.send(
-                post("{\"words\": [\"group\", \"resume\", \"nothing\"]}").build(), BodyHandlers.ofString());
+        HttpResponse<String> rejected = send(post("{\"words\": [\"group\", \"resume\", \"nothing\"]}"));
 
         assertThat(json(rejected).path("exitCode").asInt()).isEqualTo(4);
         assertThat(json(rejected).path("err").asText()).isEqualTo("there is no such thing");
@@ -248,13 +239,8 @@ class WebConsoleServerTest {
 
     @Test
     void badRequestsGetErrorResponses() throws Exception {
-        HttpRequest.Builder noJson = post("{");
-        HttpRequest.Builder tooLarge = post("x".repeat(70_000));
-
-        assertThat(http.send(noJson.build(), BodyHandlers.ofString()).statusCode())
-                .isEqualTo(400);
-        assertThat(http.send(tooLarge.build(), BodyHandlers.ofString()).statusCode())
-                .isEqualTo(413);
+        assertThat(send(post("{")).statusCode()).isEqualTo(400);
+        assertThat(send(post("x".repeat(70_000))).statusCode()).isEqualTo(413);
         assertThat(get("/api/nowhere").statusCode()).isEqualTo(404);
         assertThat(get("/api/topics?from=-5&find=%25").statusCode()).isEqualTo(200);
     }
@@ -266,15 +252,15 @@ class WebConsoleServerTest {
     }
 
     private HttpResponse<String> get(String path) throws IOException, InterruptedException {
-        return http.send(
-                HttpRequest.newBuilder(address(path))
-                        .header(AccessTokenAuthenticator.HEADER, token)
-                        .build(),
-                BodyHandlers.ofString());
+        return send(HttpRequest.newBuilder(address(path)).header(AccessTokenAuthenticator.HEADER, token));
+    }
+
+    private HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
+        return http.send(request.build(), BodyHandlers.ofString());
     }
 
     private URI address(String path) {
-        return URI.create("http://127.0.0.1:" + started.orElseThrow().port() + path);
+        return URI.create("http://127.0.0.1:" + console.port() + path);
     }
 
     private static JsonNode json(HttpResponse<String> response) throws IOException {

@@ -11,6 +11,7 @@ import io.argosy.archive.DirectoryStore;
 import io.argosy.archive.JournalHead;
 import io.argosy.archive.Seal;
 import io.argosy.archive.TimelineOwner;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevCluster;
@@ -24,35 +25,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The backup of a cluster with two broker groups, from enabling it to a take-over. */
-final class BackupCommandsTest {
+final class BackupCommandsTest extends ClusterPerClass {
 
-    @TempDir
-    private Path directory;
-
-    @AutoClose
-    private DevCluster cluster;
-
-    @BeforeEach
-    void start() {
-        cluster = TestClusters.start(directory, ports -> ports.withGroups(2));
-    }
-
-    private Run run(String... words) {
-        return Run.asOperator(cluster, words);
-    }
-
-    private Run runOk(String... words) {
-        return run(words).assertSucceeded();
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.start(directory, ports -> ports.withGroups(2));
     }
 
     private JsonNode status() throws IOException {
-        return run("backup", "status", "-o", "json").json().path("items");
+        return run("backup status -o json").json().path("items");
     }
 
     private void awaitStates(String... states) {
@@ -66,9 +50,7 @@ final class BackupCommandsTest {
     }
 
     private void expectResetRejected(String reason) {
-        await().untilAsserted(() -> assertThat(
-                        run("backup", "reset", "--broker-group", "g1", "--yes").err())
-                .contains(reason));
+        await().untilAsserted(() -> run("backup reset --broker-group g1 --yes").assertErrContains(reason));
     }
 
     private String leaderMetrics() throws IOException {
@@ -96,9 +78,9 @@ final class BackupCommandsTest {
                 .isEqualTo(200);
         assertThat(leaderMetrics()).containsPattern("argosy_backup_fenced\\S* 1");
         for (Run rejected : List.of(
-                run("produce", "orders", "-m", "late"),
-                run("consume", "orders", "--group", "billing", "--count", "1"),
-                run("consume", "orders", "--from", "beginning", "--count", "1"))) {
+                run("produce orders -m late"),
+                run("consume orders --group billing --count 1"),
+                run("consume orders --from beginning --count 1"))) {
             assertThat(rejected.code()).as(rejected.out()).isNotZero();
             assertThat(rejected.err()).contains(reason).doesNotContain("permission");
         }
@@ -106,48 +88,44 @@ final class BackupCommandsTest {
 
     @Test
     void backupSupportsEnableHandOverTakeOverAndReset() throws IOException {
-        runOk("topic", "create", "orders", "--queues", "1", "--broker-group", "g1");
-        assertThat(run("backup", "alter", "--window", "1d").err()).contains("run 'argosy backup enable' first");
-        assertThat(run("backup", "enable", "--window", "5s").err()).contains("from 1m to 3650d");
-        assertThat(run("backup", "hand-over", "--yes").err()).contains("is off instead of archiving");
+        runOk("topic create orders --queues 1 --broker-group g1");
+        run("backup alter --window 1d").assertErrContains("run 'argosy backup enable' first");
+        run("backup enable --window 5s").assertErrContains("from 1m to 3650d");
+        run("backup hand-over --yes").assertErrContains("is off instead of archiving");
 
-        assertThat(runOk("backup", "enable", "--window", "3d").out()).contains("g1, g2", "window of 3d");
+        runOk("backup enable --window 3d").assertOutContains("g1, g2", "window of 3d");
         awaitStates("archiving", "archiving");
-        assertThat(runOk("backup", "status").out()).containsPattern("g1 +archiving +\\d+s +\\d{4}-.*Z +0 ");
+        assertThat(runOk("backup status").out()).containsPattern("g1 +archiving +\\d+s +\\d{4}-.*Z +0 ");
         assertThat(leaderMetrics())
                 .containsPattern("argosy_backup_state\\S* 2")
                 .containsPattern("argosy_backup_size_bytes\\S* [1-9]")
                 .containsPattern("argosy_backup_broken\\S* 0")
                 .containsPattern("argosy_backup_fenced\\S* 0");
 
-        assertThat(runOk("backup", "alter", "--window", "1m").out())
-                .contains("g2: history older than 1m is deleted after a grace period of one hour");
+        runOk("backup alter --window 1m")
+                .assertOutContains("g2: history older than 1m is deleted after a grace period of one hour");
 
         cluster.replicas().killLeader();
-        runOk("produce", "orders", "-m", "first");
-        long acknowledgedIndex = cluster.replicas()
-                .broker(cluster.replicas().leader())
-                .node()
-                .status()
-                .commitIndex();
+        runOk("produce orders -m first");
+        var leader = cluster.replicas().broker(cluster.replicas().leader());
+        long acknowledgedIndex = leader.node().status().commitIndex();
         awaitStates("archiving", "archiving");
-        assertThat(run("backup", "hand-over").code()).isEqualTo(CliExitCodes.USAGE);
-        Run handedOver = runOk("backup", "hand-over", "--yes");
-        assertThat(handedOver.err()).contains("with restore.to, omit --expect-mark");
+        run("backup hand-over").assertExitCode(CliExitCodes.USAGE);
+        Run handedOver = runOk("backup hand-over --yes");
+        handedOver.assertErrContains("with restore.to, omit --expect-mark");
         JournalHead head = archive().currentTimeline().orElseThrow().head();
         assertThat(head.isRestorable(acknowledgedIndex)).isTrue();
-        assertThat(handedOver.out())
-                .contains("--take-over --expect-mark g1:" + head.timeline() + ":"
-                        + head.handOverIndex().orElseThrow() + " --expect-mark g2:");
+        handedOver.assertOutContains("--take-over --expect-mark g1:" + head.timeline() + ":"
+                + head.handOverIndex().orElseThrow() + " --expect-mark g2:");
         expectFenced("handed over to another cluster");
 
-        runOk("backup", "hand-over", "--cancel");
+        runOk("backup hand-over --cancel");
         assertThat(leaderReadiness("")).isEqualTo(200);
-        runOk("produce", "orders", "-m", "second");
+        runOk("produce orders -m second");
         archive().seal(head.timeline(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), head.writtenMillis()));
         awaitStates("taken-over", "archiving");
         expectFenced("has taken over its backup");
-        assertThat(run("cluster", "status").out()).contains("broker group g1 rejects all sends and receives");
+        run("cluster status").assertOutContains("broker group g1 rejects all sends and receives");
         expectResetRejected("has taken over this broker group's timeline");
 
         UUID successor = new UUID(8, 8);
@@ -161,14 +139,11 @@ final class BackupCommandsTest {
         expectResetRejected("every replica must check the store");
         cluster.replicas().start(cluster.replicas().dead().get(0));
         expectResetRejected("add --accept-two-primaries");
-        await().untilAsserted(
-                        () -> runOk("backup", "reset", "--broker-group", "g1", "--yes", "--accept-two-primaries"));
+        await().untilAsserted(() -> runOk("backup reset --broker-group g1 --yes --accept-two-primaries"));
         awaitStates("archiving", "archiving");
-        assertThat(runOk("consume", "orders", "--group", "billing", "--count", "2")
-                        .out())
-                .contains("first", "second");
+        runOk("consume orders --group billing --count 2").assertOutContains("first", "second");
 
-        runOk("backup", "disable", "--yes");
+        runOk("backup disable --yes");
         awaitStates("off", "off");
     }
 }

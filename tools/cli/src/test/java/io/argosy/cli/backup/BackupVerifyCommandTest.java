@@ -32,7 +32,7 @@ class BackupVerifyCommandTest {
 
         Run run = verify();
 
-        assertThat(run.code()).as(run.err()).isZero();
+        run.assertSucceeded();
         assertThat(run.out())
                 .containsPattern(
                         "g1 +2026-12-25T14:00:45Z +2026-12-25T14:01:10Z +open +" + SampleArchive.CHILD_TIMELINE)
@@ -78,10 +78,9 @@ class BackupVerifyCommandTest {
         Run text = verify("--read");
         Run json = verify("--read", "-o", "json");
 
-        assertThat(text.code()).isEqualTo(5);
-        assertThat(text.out())
-                .contains(key, "affects entries 11 to 20, from 2026-12-25T14:00:10Z to 2026-12-25T14:00:20Z");
-        assertThat(json.code()).isEqualTo(5);
+        text.assertExitCode(5)
+                .assertOutContains(key, "affects entries 11 to 20, from 2026-12-25T14:00:10Z to 2026-12-25T14:00:20Z");
+        json.assertExitCode(5);
         JsonNode group = json.json().at("/items/0");
         assertThat(group.at("/damage/0/key").asText()).isEqualTo(key);
         assertThat(group.at("/timelines/0/restorable/0/to").asText()).isEqualTo("2026-12-25T14:00:09.999Z");
@@ -104,17 +103,16 @@ class BackupVerifyCommandTest {
         Run replayed = verify("--replay");
 
         verify().assertSucceeded();
-        assertThat(replayed.code()).as(replayed.err()).isEqualTo(5);
-        assertThat(replayed.out()).contains("THE REPLAY FAILED", SampleArchive.TIMELINE + "/state/");
+        replayed.assertExitCode(5).assertOutContains("THE REPLAY FAILED", SampleArchive.TIMELINE + "/state/");
     }
 
     @Test
     void generatedKeyIsPrivateIsNeverOverwrittenAndIsNeededToVerify() throws IOException {
         Path file = directory.resolve("backup.key");
-        Run.of("backup", "keygen", file.toString()).assertSucceeded();
+        Run.of("backup keygen", file.toString()).assertSucceeded();
         sampleArchive("g1", ArchiveKeys.load(file)).append(3);
 
-        assertThat(Run.of("backup", "keygen", file.toString()).err()).contains("already exists");
+        Run.of("backup keygen", file.toString()).assertErrContains("already exists");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         verify("--key-file", file.toString(), "--read").assertSucceeded();
@@ -127,8 +125,8 @@ class BackupVerifyCommandTest {
         sampleArchive("g1", ArchiveKeys.NONE);
 
         empty.assertFailed(1, "holds no backup");
-        assertThat(verify("--broker-group", "g9").err()).contains("'g9', only of: g1");
-        Run.of("backup", "verify", "--from", "ftp://localhost/backup").assertFailed(2, "supports: file, s3");
+        verify("--broker-group", "g9").assertErrContains("'g9', only of: g1");
+        Run.of("backup verify --from ftp://localhost/backup").assertFailed(2, "supports: file, s3");
     }
 
     private Path store() {
@@ -140,7 +138,6 @@ class BackupVerifyCommandTest {
     }
 
     private Run verify(String... options) {
-        return Run.of(Stream.concat(Stream.of("backup", "verify", "--from", store().toString()), Stream.of(options))
-                .toArray(String[]::new));
+        return Run.withOptions(Run.words("backup verify --from", store().toString()), options);
     }
 }

@@ -3,6 +3,7 @@ package io.argosy.cli.backup;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
 import static io.argosy.cli.backup.StoredMessages.timeBetweenRequests;
+import static io.argosy.cli.backup.StoredMessages.uncompressedProducer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,7 +13,6 @@ import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
-import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import io.argosy.embedded.DevBackup;
 import io.argosy.embedded.DevCluster;
@@ -81,8 +81,7 @@ class DevRestoreTest {
     void backupIsDisabledAtItsLimitAndThenStaysDisabled() throws IOException {
         try (DevCluster cluster = TestClusters.start(directory, DevPorts::alone);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
-                Producer producer =
-                        client.producer().compression(Compression.NONE).build()) {
+                Producer producer = uncompressedProducer(client)) {
             try (DevBackup unused = cluster.manageBackup(0, notes::add)) {
                 await().until(() -> !notes.isEmpty());
                 assertThat(notes).singleElement().asString().contains("g1 has no backup", "log is larger");
@@ -102,7 +101,7 @@ class DevRestoreTest {
             try (DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
                 await().during(Duration.ofSeconds(2))
                         .until(() -> backupStatus(cluster).get("state").asText().equals("off"));
-                assertThat(Run.asOperator(cluster, "audit", "list").out()).containsOnlyOnce("ENABLE");
+                assertThat(Run.asOperator(cluster, "audit list").out()).containsOnlyOnce("ENABLE");
             }
         }
     }
@@ -121,9 +120,6 @@ class DevRestoreTest {
     }
 
     private static JsonNode backupStatus(DevCluster cluster) throws IOException {
-        return Run.asOperator(cluster, "backup", "status", "-o", "json")
-                .json()
-                .get("items")
-                .get(0);
+        return Run.asOperator(cluster, "backup status -o json").items().get(0);
     }
 }

@@ -61,10 +61,7 @@ final class PromoteCommandTest {
     @Test
     void olderBrokerVersionIsNotPromotedByADryRunOrWithAHandOverMark() throws IOException {
         for (String option : List.of("--dry-run", "--expect-mark=" + handOverMark("g1"))) {
-            Run run = takeOver(PROPOSED, option);
-
-            assertThat(run.err()).contains("too old");
-            assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+            takeOver(PROPOSED, option).assertFailed(CliExitCodes.REJECTED, "too old");
         }
         assertThat(promoted).isFalse();
     }
@@ -73,10 +70,9 @@ final class PromoteCommandTest {
     void failedCheckInOneBrokerGroupPreventsAllPromotions() throws IOException {
         results.addAll(List.of(CheckResult.CHECK_RESULT_PASSED, CheckResult.CHECK_RESULT_FAILED));
 
-        Run run = takeOver(PROPOSED);
-
-        assertThat(run.err()).contains("broker group g2", "--accept-loss newer-users", "nothing was changed");
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+        takeOver(PROPOSED)
+                .assertFailed(
+                        CliExitCodes.REJECTED, "broker group g2", "--accept-loss newer-users", "nothing was changed");
         assertThat(promoted).isFalse();
     }
 
@@ -86,9 +82,9 @@ final class PromoteCommandTest {
 
         Run run = takeOver(PROPOSED, "--dry-run");
 
-        assertThat(run.code()).as(run.err()).isZero();
+        run.assertSucceeded();
         assertThat(run.json().at("/items/0/result").asText()).isEqualTo("accepted");
-        assertThat(run.err()).contains("nothing was changed", "replace --dry-run with --yes");
+        run.assertErrContains("nothing was changed", "replace --dry-run with --yes");
         assertThat(promoted).isFalse();
     }
 
@@ -108,7 +104,7 @@ final class PromoteCommandTest {
         Promotion planned = PROPOSED.toBuilder().setMark(handOverMark("g1")).build();
         promoted.set(true);
 
-        assertThat(takeOver(PROPOSED).err()).contains("they serve clients");
+        takeOver(PROPOSED).assertErrContains("they serve clients");
         assertThat(takeOver(planned, "--expect-mark=" + handOverMark("g1")).err())
                 .contains("point the applications")
                 .doesNotContain("they serve clients");
@@ -118,16 +114,14 @@ final class PromoteCommandTest {
     void printsThePromotionThatTookEffect() throws IOException {
         Run run = takeOver(PROPOSED.toBuilder().setId(2).setEndIndex(12).build());
 
-        assertThat(run.code()).as(run.err()).isZero();
+        run.assertSucceeded();
         assertThat(run.json().at("/items/0/lastIndex").asLong()).isEqualTo(12);
     }
 
     @Test
     void takeOverFailsIfAConcurrentCommandPromotedInCopyMode() throws IOException {
-        Run run = takeOver(PROPOSED.toBuilder().setId(2).setTakeOver(false).build());
-
-        assertThat(run.err()).contains("promoted with --copy", "argosy backup enable");
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+        takeOver(PROPOSED.toBuilder().setId(2).setTakeOver(false).build())
+                .assertFailed(CliExitCodes.REJECTED, "promoted with --copy", "argosy backup enable");
     }
 
     @Test
@@ -136,7 +130,7 @@ final class PromoteCommandTest {
 
         Run run = takeOver(PROPOSED);
 
-        assertThat(run.code()).as(run.err()).isZero();
+        run.assertSucceeded();
         assertThat(run.err()).containsOnlyOnce("is replaying the backup: 10 %").contains("70 %");
     }
 

@@ -1,11 +1,13 @@
 package io.argosy.cli.backup;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static io.argosy.cli.backup.Site.g1;
 import static io.argosy.cli.backup.StoredMessages.body;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
 import static io.argosy.cli.backup.StoredMessages.timeBetweenRequests;
+import static io.argosy.cli.backup.StoredMessages.uncompressedProducer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,7 +19,6 @@ import io.argosy.cli.Run;
 import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
@@ -62,11 +63,10 @@ class RestoreTest {
     static void restoreUnderSurvivingClients(Site site) throws Exception {
         try (ArgosyClient client = site.create().client();
                 Producer producer = transactionalProducer(site, client);
-                SimpleConsumer billing =
-                        client.simpleConsumer("billing").subscribe("orders").build();
+                SimpleConsumer billing = simpleConsumer(client, "billing", "orders");
                 PullConsumer audit = client.pullConsumer("audit").build()) {
             QueueRef queue = client.queues("orders").get(0);
-            site.runOk("user", "create", "revoked");
+            site.runOk("user create revoked");
             Map<Position, String> orders = send(producer, "orders", "kept-", 6);
             billing.ack(receive(billing, 3));
             ReceivedMessage inFlight = receive(billing, 1).get(0);
@@ -86,28 +86,26 @@ class RestoreTest {
             Transaction lost =
                     producer.sendInTransaction(message("payments", "lost-open").build());
             assertThat(producer.recall("reminders", keptDelay)).isTrue();
-            site.runOk("user", "delete", "revoked", "--yes");
+            site.runOk("user delete revoked --yes");
             site.awaitArchived();
             site.wipeAll();
 
             site.restoreAll(Optional.of(time)).awaitRestores("ready");
-            await().untilAsserted(() ->
-                    assertThat(site.run("backup", "status").out()).contains("is being restored", "--admin"));
+            await().untilAsserted(() -> site.run("backup status").assertOutContains("is being restored", "--admin"));
             site.promote("--take-over");
 
             assertThat(read(client, "orders")).isEqualTo(orders);
-            assertThat(site.runOk("user", "list").out()).doesNotContain("revoked");
-            JsonNode event = site.runOk("audit", "list", "-o", "json").json().at("/items/0");
+            assertThat(site.runOk("user list").out()).doesNotContain("revoked");
+            JsonNode event = site.runOk("audit list -o json").json().at("/items/0");
             assertThat(event.get("action").asText()).isEqualTo("promote broker group");
             assertThat(event.get("details").asText()).startsWith("take-over, restored to ");
             assertThat(event.get("address").asText()).startsWith("127.0.0.1:");
             assertThat(event.get("clusterSecret").asBoolean()).isTrue();
             assertThat(event.get("outcome").asText()).isEqualTo("done");
-            assertThat(site.runOk("timer", "list", "-o", "json").json().get("items"))
+            assertThat(site.runOk("timer list -o json").items())
                     .extracting(timer -> timer.get("recallHandle").asText())
                     .containsExactly(keptDelay);
-            assertThat(site.runOk("txn", "list", "-o", "json").json().get("items"))
-                    .hasSize(1);
+            assertThat(site.runOk("txn list -o json").items()).hasSize(1);
             assertThatThrownBy(() -> audit.commit(queue, 10)).hasMessageContaining("was restored from a backup");
             assertThat(audit.committed(queue)).hasValue(6);
 
@@ -140,10 +138,9 @@ class RestoreTest {
             List<Map<Position, String>> histories = new ArrayList<>();
             Map<Position, String> invoices;
             try (ArgosyClient client = site.create().client();
-                    Producer producer =
-                            client.producer().compression(Compression.NONE).build()) {
-                site.runOk("topic", "create", "orders", "--queues", "4");
-                site.runOk("topic", "create", "invoices", "--queues", "2");
+                    Producer producer = uncompressedProducer(client)) {
+                site.runOk("topic create orders --queues 4");
+                site.runOk("topic create invoices --queues 2");
                 invoices = send(producer, "invoices", "unread-", 20);
                 Map<Position, String> sent = new HashMap<>();
                 for (int round = 0; round < 3; round++) {
@@ -163,9 +160,9 @@ class RestoreTest {
                 assertThat(read(client, "orders")).as("the log was trimmed").hasSizeLessThan(sent.size());
             }
             site.wipeAll();
-            Run verified = Run.of("backup", "verify", "--from", "file:" + site.backupDir(), "--replay");
-            assertThat(verified.out()).as(verified.err()).contains("matches the checkpoint");
-            assertThat(verified.code()).isZero();
+            Run verified = Run.of("backup verify --from", "file:" + site.backupDir(), "--replay");
+            verified.assertOutContains("matches the checkpoint");
+            verified.assertSucceeded();
 
             // The operator changes the time before the promotion: first to a later one, then to an earlier one.
             site.restoreAll(Optional.of(times.get(1))).awaitRestores("ready");
@@ -190,7 +187,7 @@ class RestoreTest {
     @LongRun
     void twoBrokerGroupsAreRestoredToTheSamePointInTime() throws Exception {
         try (Site site = new Site(root, "site", 2)) {
-            site.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            site.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
             Map<Position, String> kept = new HashMap<>();
             Instant time;
             try (ArgosyClient client = site.client();
@@ -213,11 +210,7 @@ class RestoreTest {
     private static void sendToBothGroups(Producer producer, String prefix, Map<Position, String> sent) {
         await().until(() -> {
             sent.putAll(send(producer, "orders", prefix + sent.size() + "-", 10));
-            return sent.keySet().stream()
-                            .map(place -> place.queue().group())
-                            .distinct()
-                            .count()
-                    == 2;
+            return StoredMessages.brokerGroupCount(sent) == 2;
         });
     }
 
@@ -234,15 +227,10 @@ class RestoreTest {
     @LongRun
     void restoreStopsAndReportsAnInvalidTimeACorruptObjectOrMissingReplicas() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
-            Instant time;
-            Map<Position, String> orders;
-            try (ArgosyClient client = site.create().client();
-                    Producer producer = client.producer().build()) {
-                orders = send(producer, "orders", "kept-", 20);
-                time = timeBetweenRequests();
-                send(producer, "orders", "lost-", 1);
-                site.awaitArchived();
-            }
+            Map<Position, String> orders = site.create().sendOrders("kept-", 20);
+            Instant time = timeBetweenRequests();
+            site.sendOrders("lost-", 1);
+            site.awaitArchived();
             site.wipeAll();
 
             site.restore(g1(1), Optional.of(time));
@@ -250,9 +238,7 @@ class RestoreTest {
             await().untilAsserted(() -> assertThat(
                             site.restoreStatuses().get(0).get("problem").asText())
                     .contains("replica 2", "runs without restore.from", "replica 3", "does not respond"));
-            assertThat(site.run("raft", "bootstrap", "--admin", site.adminAddresses())
-                            .err())
-                    .contains("is being restored");
+            site.run("raft bootstrap --admin", site.adminAddresses()).assertErrContains("is being restored");
             site.stopAll();
 
             site.restoreAll(Optional.of(time.minus(LONG_DURATION))).awaitRestores("failed");
@@ -280,9 +266,7 @@ class RestoreTest {
             String promoted = site.promote("--copy").out();
             assertThat(site.promote("--copy").out()).as("a repeated promotion").isEqualTo(promoted);
             assertRejected(site.tryPromote("--take-over"), "already promoted with --copy");
-            try (ArgosyClient client = site.client()) {
-                assertThat(read(client, "orders")).isEqualTo(orders);
-            }
+            assertThat(site.read("orders")).isEqualTo(orders);
         }
     }
 
@@ -302,7 +286,7 @@ class RestoreTest {
 
     private static Producer transactionalProducer(Site site, ArgosyClient client) {
         Stream.of("orders", "reminders", "payments")
-                .forEach(topic -> site.runOk("topic", "create", topic, "--queues", "1"));
+                .forEach(topic -> site.runOk("topic create", topic, "--queues", "1"));
         return client.producer()
                 .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
                 .build();

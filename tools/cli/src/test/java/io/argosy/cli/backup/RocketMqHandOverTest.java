@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.cli.TestClusters;
-import io.argosy.client.ArgosyClient;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
 import io.argosy.wire.testing.Background;
@@ -52,14 +51,14 @@ class RocketMqHandOverTest {
         Set<String> consumed = new HashSet<>();
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
                 var load = CompletableFuture.supplyAsync(() -> sendUntilRejected(producer, sent), Background.THREADS);
                 await().until(() -> receive(consumer, consumed).size() >= 20);
 
-                primary.runOk("backup", "hand-over", "--yes");
+                primary.runOk("backup hand-over --yes");
                 standby.promote("--take-over");
 
                 assertThat(load.join()).hasStackTraceContaining("handed over");
@@ -77,11 +76,9 @@ class RocketMqHandOverTest {
                 await().until(() -> receive(consumer, afterwards).containsAll(sent));
             }
             assertThat(afterwards).doesNotContainAnyElementsOf(consumed).doesNotContain("late");
-            try (ArgosyClient client = standby.client()) {
-                assertThat(StoredMessages.read(client, "orders").keySet())
-                        .extracting(place -> place.queue().group())
-                        .contains("g1", "g2");
-            }
+            assertThat(standby.read("orders").keySet())
+                    .extracting(place -> place.queue().group())
+                    .contains("g1", "g2");
         }
     }
 
@@ -89,7 +86,7 @@ class RocketMqHandOverTest {
     void takeOverStopsTheProducersAndConsumersOfBothRunningBrokerGroups() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
@@ -115,20 +112,18 @@ class RocketMqHandOverTest {
     void fencedBrokerGroupRejectsARemotingClientOnItsOpenConnection() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            primary.create().runOk("topic", "create", "orders", "--queues", "1");
+            primary.create().runOk("topic create orders --queues 1");
             try (RemotingSocket client = new RemotingSocket(
                     primary.config(primary.leader()).listen().client().toString())) {
                 awaitAccepted(client);
 
-                primary.runOk("backup", "hand-over", "--yes");
+                primary.runOk("backup hand-over --yes");
                 assertRejected(client, "handed over to another cluster");
-                primary.runOk("backup", "hand-over", "--cancel");
+                primary.runOk("backup hand-over --cancel");
                 awaitAccepted(client);
 
                 standby.restoreAll(Optional.empty()).promote("--take-over");
-                await().untilAsserted(() -> assertThat(
-                                primary.backupStatuses().at("/0/state").asText())
-                        .isEqualTo("taken-over"));
+                primary.awaitBackupState("taken-over");
                 assertRejected(client, "has taken over its backup");
             }
         }

@@ -3,6 +3,7 @@ package io.argosy.cli.backup;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
 import static io.argosy.cli.backup.StoredMessages.timeBetweenRequests;
+import static io.argosy.cli.backup.StoredMessages.uncompressedProducer;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -18,7 +19,6 @@ import io.argosy.cli.ArgosyMain;
 import io.argosy.cli.Run;
 import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
-import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
@@ -54,7 +54,7 @@ class S3BackupTest {
 
     @BeforeEach
     void generateKey() {
-        Run.of("backup", "keygen", keyFile().toString()).assertSucceeded();
+        Run.of("backup keygen", keyFile().toString()).assertSucceeded();
     }
 
     @Test
@@ -63,8 +63,7 @@ class S3BackupTest {
                 Site site = Site.withOneReplica(root, "site").useStore(encryptedStore(s3, URL))) {
             Map<Position, String> sent;
             try (ArgosyClient client = site.create().client();
-                    Producer producer =
-                            client.producer().compression(Compression.NONE).build()) {
+                    Producer producer = uncompressedProducer(client)) {
                 sent = send(producer, "orders", "confidential-", 100);
             }
             site.awaitArchived();
@@ -97,18 +96,15 @@ class S3BackupTest {
             Instant inGap;
             Instant afterGap;
             try (ArgosyClient client = site.create().client();
-                    Producer producer =
-                            client.producer().compression(Compression.NONE).build()) {
-                site.runOk("topic", "create", "orders", "--queues", "4");
+                    Producer producer = uncompressedProducer(client)) {
+                site.runOk("topic create orders --queues 4");
                 sentBeforeGap = sendDuringFailover(site, producer);
                 beforeGap = timeBetweenRequests();
                 send(producer, "orders", "undone-", 1);
                 site.awaitArchived();
 
                 overflowLogWhileStoreIsStalled(site, client, s3);
-                await().untilAsserted(() -> assertThat(
-                                site.backupStatuses().at("/0/state").asText())
-                        .isEqualTo("archiving"));
+                site.awaitBackupState("archiving");
                 await().until(() -> site.backupStatuses().at("/0/gaps/0").hasNonNull("until"));
                 JsonNode gaps = site.backupStatuses().at("/0/gaps");
                 assertThat(gaps).hasSize(1);
@@ -125,7 +121,7 @@ class S3BackupTest {
             site.wipeAll();
 
             Run verified = verify(s3);
-            assertThat(verified.code()).as(verified.err()).isZero();
+            verified.assertSucceeded();
             JsonNode timeline = verified.json().at("/items/0/timelines/0");
             assertThat(timeline.get("gaps")).hasSize(1);
             assertThat(timeline.get("restorable")).hasSize(2);
@@ -159,16 +155,12 @@ class S3BackupTest {
 
             standby.promote("--take-over");
 
-            await().untilAsserted(() ->
-                    assertThat(primary.backupStatuses().at("/0/state").asText()).isEqualTo("taken-over"));
-            try (ArgosyClient client = standby.client();
-                    Producer producer = client.producer().build()) {
-                expected.putAll(send(producer, "orders", "new-", 10));
-                assertThat(read(client, "orders")).hasSize(30).isEqualTo(expected);
-            }
+            primary.awaitBackupState("taken-over");
+            expected.putAll(standby.sendOrders("new-", 10));
+            assertThat(standby.read("orders")).hasSize(30).isEqualTo(expected);
             standby.awaitArchived();
             Run verified = verify(s3);
-            assertThat(verified.code()).as(verified.out()).isZero();
+            verified.assertSucceeded();
             assertThat(verified.json().at("/items/0/timelines").findValuesAsText("sealed"))
                     .containsExactly("true", "false");
         }
@@ -221,7 +213,7 @@ class S3BackupTest {
             Run stalled;
             sendSignal(s3, "STOP");
             try {
-                stalled = site.run("backup", "hand-over", "--yes", "--wait", "6s");
+                stalled = site.run("backup hand-over --yes --wait 6s");
             } finally {
                 sendSignal(s3, "CONT");
             }
@@ -230,7 +222,7 @@ class S3BackupTest {
             assertThat(stalled.err())
                     .containsPattern("(?m)^g1 has \\S+B left to upload")
                     .contains("the hand-over is not complete after 6s");
-            assertThat(site.runOk("backup", "hand-over", "--yes").out()).contains("handed over g1");
+            site.runOk("backup hand-over --yes").assertOutContains("handed over g1");
         }
     }
 
@@ -268,8 +260,8 @@ class S3BackupTest {
         Run deleted = verify(s3);
 
         assertThat(List.of(altered, deleted)).allSatisfy(run -> {
-            assertThat(run.out()).contains(String.valueOf(chunk.getFileName()));
-            assertThat(run.code()).as(run.err()).isEqualTo(5);
+            run.assertOutContains(String.valueOf(chunk.getFileName()));
+            run.assertExitCode(5);
         });
     }
 
@@ -288,7 +280,7 @@ class S3BackupTest {
     private static void overflowLogWhileStoreIsStalled(Site site, ArgosyClient client, S3ProxyServer s3)
             throws Exception {
         sendSignal(s3, "STOP");
-        try (Producer producer = client.producer().compression(Compression.NONE).build()) {
+        try (Producer producer = uncompressedProducer(client)) {
             // The producer retries, so only the leader's counters show that no attempt was rejected.
             List<String> rejectedBefore = rejectedRequests(site);
             send(producer, "orders", "stalled-", 1000, 50_000);
@@ -297,7 +289,7 @@ class S3BackupTest {
             assertThat(site.backupStatuses().at("/0/gaps"))
                     .singleElement()
                     .matches(gap -> !gap.hasNonNull("until"), "is open");
-            assertThat(site.run("cluster", "status").out()).contains("has a gap");
+            site.run("cluster status").assertOutContains("has a gap");
         } finally {
             sendSignal(s3, "CONT");
         }
@@ -343,15 +335,10 @@ class S3BackupTest {
 
     private Run verify(S3ProxyServer s3) {
         return Run.of(
-                "backup",
-                "verify",
-                "--from=" + URL,
+                "backup verify --read --output=json --s3-path-style --from=" + URL,
                 "--key-file=" + keyFile(),
                 "--s3-endpoint=" + s3.endpoint(),
-                "--s3-region=" + S3ProxyServer.REGION,
-                "--s3-path-style",
-                "--read",
-                "--output=json");
+                "--s3-region=" + S3ProxyServer.REGION);
     }
 
     private List<Path> logObjects() throws IOException {

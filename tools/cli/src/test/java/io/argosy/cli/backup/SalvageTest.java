@@ -1,9 +1,11 @@
 package io.argosy.cli.backup;
 
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static io.argosy.cli.backup.Site.g1;
 import static io.argosy.cli.backup.StoredMessages.body;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.send;
+import static io.argosy.cli.backup.StoredMessages.uncompressedProducer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -54,8 +56,8 @@ class SalvageTest {
     void readersSkipLostOffsetsOnEveryReplicaAndInTheNextBackup() throws Exception {
         try (Site site = new Site(root, "site", 1);
                 ArgosyClient client = site.create().client()) {
-            Stream.of("orders", "payments").forEach(topic -> site.runOk("topic", "create", topic, "--queues", "1"));
-            site.runOk("topic", "create", "steps", "--queues", "1", "--type", "fifo");
+            Stream.of("orders", "payments").forEach(topic -> site.runOk("topic create", topic, "--queues", "1"));
+            site.runOk("topic create steps --queues 1 --type fifo");
             try (Producer producer = client.producer()
                     .compression(Compression.NONE)
                     .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
@@ -70,8 +72,7 @@ class SalvageTest {
                         .build());
                 Transaction open = producer.sendInTransaction(
                         message("payments", LOST_BODY).build());
-                try (SimpleConsumer holder =
-                        client.simpleConsumer("retrying").subscribe("orders").build()) {
+                try (SimpleConsumer holder = simpleConsumer(client, "retrying", "orders")) {
                     List<ReceivedMessage> held = new ArrayList<>();
                     await().until(() -> held.addAll(holder.receive(4, LONG_DURATION)) && held.size() == 4);
                 }
@@ -82,8 +83,7 @@ class SalvageTest {
                 salvage(site);
 
                 assertThatThrownBy(open::commit).isInstanceOf(ArgosyException.Refused.class);
-                assertThat(site.runOk("timer", "list", "-o", "json").json().get("items"))
-                        .isEmpty();
+                assertThat(site.runOk("timer list -o json").items()).isEmpty();
                 assertReadable(site, client, "retrying");
 
                 // An empty replica must get a snapshot, because it cannot apply the lost entries.
@@ -102,7 +102,7 @@ class SalvageTest {
                         slow.commit(queue, 0);
                     }
                 }
-                site.runOk("topic", "create", "flood", "--queues", "1");
+                site.runOk("topic create flood --queues 1");
                 long lastIndex = site.broker(site.leader()).node().status().commitIndex();
                 await().until(() -> {
                     send(producer, "flood", "", 5, 200_000);
@@ -117,9 +117,8 @@ class SalvageTest {
     void salvageIntoASingleReplicaCopyKeepsAllMessagesOfOtherTopics() throws Exception {
         try (Site site = Site.withOneReplica(root, "site");
                 ArgosyClient client = site.create().client();
-                Producer producer =
-                        client.producer().compression(Compression.NONE).build()) {
-            Stream.of("scratch", "orders").forEach(topic -> site.runOk("topic", "create", topic, "--queues", "1"));
+                Producer producer = uncompressedProducer(client)) {
+            Stream.of("scratch", "orders").forEach(topic -> site.runOk("topic create", topic, "--queues", "1"));
             send(producer, "scratch", LOST_BODY, 1);
             site.awaitArchived();
             var orders = send(producer, "orders", "order-", 50);
@@ -128,16 +127,7 @@ class SalvageTest {
             corruptBackup(site);
 
             site.enableSalvage().restoreAll(Optional.empty()).awaitRestores("following");
-            site.runOk(
-                    "backup",
-                    "promote",
-                    "--admin",
-                    site.adminAddresses(),
-                    "--copy",
-                    "--yes",
-                    "--accept-loss",
-                    "damaged-messages");
-            site.awaitReady();
+            site.promote("--copy", "--accept-loss", "damaged-messages");
 
             assertThat(StoredMessages.read(client, "orders")).isEqualTo(orders);
         }
@@ -156,16 +146,7 @@ class SalvageTest {
                 "topic orders queue 0: offset 1, offset 3",
                 "topic steps queue 0: offset 1, offset 3",
                 "topic payments queue 0: 2 delayed or uncommitted");
-        site.runOk(
-                "backup",
-                "promote",
-                "--admin",
-                site.adminAddresses(),
-                "--take-over",
-                "--yes",
-                "--accept-loss",
-                "damaged-messages");
-        site.awaitReady();
+        site.promote("--take-over", "--accept-loss", "damaged-messages");
     }
 
     private static void awaitCheckpoint(Site site) throws IOException {
@@ -192,8 +173,7 @@ class SalvageTest {
     private static void assertReadable(Site site, ArgosyClient client, String group) throws IOException {
         for (String topic : List.of("orders", "steps")) {
             List<String> received = new ArrayList<>();
-            try (SimpleConsumer consumer =
-                    client.simpleConsumer(group).subscribe(topic).build()) {
+            try (SimpleConsumer consumer = simpleConsumer(client, group, topic)) {
                 await().until(() -> {
                     for (ReceivedMessage message : consumer.receive(4, LONG_DURATION)) {
                         received.add(body(message));
@@ -206,34 +186,16 @@ class SalvageTest {
             assertThat(site.runOk("consume", topic, "--until-end").out()).containsSubsequence("first", "last");
         }
 
-        assertThat(site.runOk("consume", "orders", "--group", group + "-filtered", "--tag", "tag", "--count", "2")
-                        .out())
-                .contains("first", "last");
+        site.runOk("consume orders --group", group + "-filtered", "--tag", "tag", "--count", "2")
+                .assertOutContains("first", "last");
         assertRemotingPullsPass(site, group + "-remoting");
-        assertThat(site.runOk("message", "list", "orders", "-o", "json").json().get("items"))
-                .hasSize(2);
-        assertThat(site.runOk("message", "query", "orders", "--key", "key", "-o", "json")
-                        .json()
-                        .get("items"))
-                .hasSize(2);
+        assertThat(site.runOk("message list orders -o json").items()).hasSize(2);
+        assertThat(site.runOk("message query orders --key key -o json").items()).hasSize(2);
     }
 
     private static void assertRemotingPullsPass(Site site, String group) throws IOException {
-        Map<String, String> pull = new HashMap<>(Map.of(
-                "consumerGroup",
-                group,
-                "topic",
-                "orders",
-                "queueId",
-                "0",
-                "queueOffset",
-                "0",
-                "maxMsgNums",
-                "1",
-                "sysFlag",
-                "4",
-                "subscription",
-                "*"));
+        Map<String, String> pull = new HashMap<>(Map.of("consumerGroup", group, "topic", "orders", "queueId", "0"));
+        pull.putAll(Map.of("queueOffset", "0", "maxMsgNums", "1", "sysFlag", "4", "subscription", "*"));
         List<String> bodies = new ArrayList<>();
         try (var socket =
                 new RemotingSocket(site.config(site.leader()).listen().client().toString())) {

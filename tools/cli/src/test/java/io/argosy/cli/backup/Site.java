@@ -12,7 +12,9 @@ import io.argosy.broker.restore.RestoreConfig;
 import io.argosy.cli.Run;
 import io.argosy.cli.StandaloneNameServer;
 import io.argosy.cli.TestClusters;
+import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Producer;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.namesrv.Namesrv;
@@ -127,7 +129,7 @@ final class Site implements AutoCloseable {
                 .forEach(id -> await().ignoreExceptionsInstanceOf(CompletionException.class)
                         .until(() -> broker(id).node().bootstrap().join() != null));
         awaitReady();
-        runOk("backup", "enable");
+        runOk("backup enable");
         await().untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
         return this;
     }
@@ -226,14 +228,18 @@ final class Site implements AutoCloseable {
 
     /** Returns the rows of {@code backup status}. */
     JsonNode backupStatuses() throws IOException {
-        return run("backup", "status", "-o", "json").json().get("items");
+        return run("backup status -o json").items();
+    }
+
+    /** Waits until the backup of the first broker group has the given state. */
+    void awaitBackupState(String state) {
+        await().untilAsserted(() ->
+                assertThat(backupStatuses().at("/0/state").asText()).isEqualTo(state));
     }
 
     /** Returns the rows of {@code backup status --admin}. */
     JsonNode restoreStatuses() throws IOException {
-        return run("backup", "status", "--admin", adminAddresses(), "-o", "json")
-                .json()
-                .get("items");
+        return run("backup status --admin", adminAddresses(), "-o", "json").items();
     }
 
     /** Waits until all started replicas report the state of a restore, and returns their rows. */
@@ -261,29 +267,22 @@ final class Site implements AutoCloseable {
     }
 
     Run tryPromote(String... options) {
-        return run(
-                Stream.concat(Stream.of("backup", "promote", "--admin", adminAddresses(), "--yes"), Stream.of(options))
-                        .toArray(String[]::new));
+        return run(Run.concat(Run.words("backup promote --yes --admin", adminAddresses()), options));
     }
 
     /** Promotes all broker groups, and waits until clients can use them. */
     Run promote(String... options) {
-        Run promoted = tryPromote(options);
-        assertThat(promoted.code()).as(promoted.err()).isZero();
+        Run promoted = tryPromote(options).assertSucceeded();
         awaitReady();
         return promoted;
     }
 
     Run run(String... args) {
-        return Run.of(Stream.concat(
-                        Stream.of(args), Stream.of("--endpoints", endpoints(), "--secret-file", secret.toString()))
-                .toArray(String[]::new));
+        return Run.withOptions(args, "--endpoints", endpoints(), "--secret-file", secret.toString());
     }
 
     Run runOk(String... args) {
-        Run run = run(args);
-        assertThat(run.code()).as(run.err()).isZero();
-        return run;
+        return run(args).assertSucceeded();
     }
 
     String endpoints() {
@@ -292,6 +291,19 @@ final class Site implements AutoCloseable {
 
     ArgosyClient client() {
         return TestClusters.client(endpoints());
+    }
+
+    Map<Position, String> sendOrders(String prefix, int count) {
+        try (ArgosyClient client = client();
+                Producer producer = client.producer().build()) {
+            return StoredMessages.send(producer, "orders", prefix, count);
+        }
+    }
+
+    Map<Position, String> read(String topic) {
+        try (ArgosyClient client = client()) {
+            return StoredMessages.read(client, topic);
+        }
     }
 
     @Override

@@ -5,6 +5,7 @@ import static io.argosy.cli.backup.Site.g1;
 import static io.argosy.cli.backup.StoredMessages.message;
 import static io.argosy.cli.backup.StoredMessages.read;
 import static io.argosy.cli.backup.StoredMessages.send;
+import static io.argosy.cli.backup.StoredMessages.uncompressedProducer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,7 +17,6 @@ import io.argosy.archive.Gap;
 import io.argosy.cli.backup.StoredMessages.Position;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
-import io.argosy.client.Compression;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
@@ -30,7 +30,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -63,11 +62,10 @@ class StandbyTest {
                     .hasMessageContaining("handed over to another cluster");
             assertThat(standby.tryPromote("--take-over", "--dry-run").out())
                     .containsPattern("g1 +store-owner +passed +fences");
-            assertThat(standby.promote(options).err()).contains("the backup reaches");
+            standby.promote(options).assertErrContains("the backup reaches");
 
             assertContinuesAfter(standby, acknowledged);
-            await().untilAsserted(() ->
-                    assertThat(primary.backupStatuses().at("/0/state").asText()).isEqualTo("taken-over"));
+            primary.awaitBackupState("taken-over");
             assertThatThrownBy(() -> send(producer, "orders", "late-", 1))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("has taken over its backup");
@@ -79,7 +77,7 @@ class StandbyTest {
     void handOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
             standby.restoreAll(NEWEST).awaitRestores("following");
             assertThat(get(standby, "/metrics").body()).contains("argosy_standby_lag_seconds");
             assertThat(get(standby, "/readyz")).satisfies(response -> {
@@ -97,11 +95,7 @@ class StandbyTest {
                             }
                         },
                         Background.THREADS);
-                await().until(() -> acknowledged.keySet().stream()
-                                .map(place -> place.queue().group())
-                                .distinct()
-                                .count()
-                        == 2);
+                await().until(() -> StoredMessages.brokerGroupCount(acknowledged) == 2);
 
                 standby.promote(handOver(primary));
 
@@ -136,21 +130,15 @@ class StandbyTest {
                         .isEqualTo("taken-over");
             }
             primary.stopAll();
-            Instant beforeLast;
-            try (ArgosyClient client = first.client();
-                    Producer producer = client.producer().build()) {
-                beforeLast = StoredMessages.timeBetweenRequests();
-                expected.putAll(send(producer, "orders", "new-", 3));
-                first.awaitArchived();
-            }
+            Instant beforeLast = StoredMessages.timeBetweenRequests();
+            expected.putAll(first.sendOrders("new-", 3));
+            first.awaitArchived();
             first.stopAll();
 
             awaitReplayedAfter(second, beforeLast);
             second.promote("--take-over");
 
-            try (ArgosyClient client = second.client()) {
-                assertThat(read(client, "orders")).isEqualTo(expected);
-            }
+            assertThat(second.read("orders")).isEqualTo(expected);
         }
     }
 
@@ -159,12 +147,11 @@ class StandbyTest {
     void standbyReplaysSavedMessagesAndKeepsThemInItsBackup() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            primary.create().runOk("topic", "create", "invoices", "--queues", "1");
+            primary.create().runOk("topic create invoices --queues 1");
             standby.restoreAll(NEWEST).awaitRestores("following");
             Map<Position, String> unread;
             try (ArgosyClient client = primary.client();
-                    Producer producer =
-                            client.producer().compression(Compression.NONE).build();
+                    Producer producer = uncompressedProducer(client);
                     PullConsumer billing = client.pullConsumer("billing").build()) {
                 unread = send(producer, "invoices", "invoice-", 20, 10_000);
                 var leaderLog = primary.broker(primary.leader()).node();
@@ -179,18 +166,14 @@ class StandbyTest {
                 unread.keySet().removeIf(place -> place.offset() < 5);
             }
 
-            primary.runOk("backup", "hand-over", "--yes");
+            primary.runOk("backup hand-over --yes");
             standby.promote("--take-over");
 
-            try (ArgosyClient client = standby.client()) {
-                assertThat(read(client, "invoices")).isEqualTo(unread);
-            }
+            assertThat(standby.read("invoices")).isEqualTo(unread);
             standby.awaitArchived();
             standby.wipeAll();
             standby.restoreAll(NEWEST).promote("--copy");
-            try (ArgosyClient client = standby.client()) {
-                assertThat(read(client, "invoices")).isEqualTo(unread);
-            }
+            assertThat(standby.read("invoices")).isEqualTo(unread);
         }
     }
 
@@ -219,10 +202,8 @@ class StandbyTest {
             standby.restore(g1(1), NEWEST);
             standby.restore(g1(2), NEWEST);
             standby.awaitReady();
-            standby.runOk("raft", "transfer", "--to", "3");
-            try (ArgosyClient reader = standby.client()) {
-                assertThat(read(reader, "orders")).isEqualTo(expected);
-            }
+            standby.runOk("raft transfer --to 3");
+            assertThat(standby.read("orders")).isEqualTo(expected);
 
             // With the restore keys still in place, a new disk waits to be added like any other.
             standby.wipe(g1(2));
@@ -236,12 +217,8 @@ class StandbyTest {
     @LongRun
     void leftoverDataDirectoryIsReportedAndBlocksTheRestoreUntilRemoved() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
-            Map<Position, String> expected;
-            try (ArgosyClient client = site.create().client();
-                    Producer producer = client.producer().build()) {
-                expected = send(producer, "orders", "kept-", 10);
-                site.awaitArchived();
-            }
+            Map<Position, String> expected = site.create().sendOrders("kept-", 10);
+            site.awaitArchived();
             site.stopAll();
             site.wipe(g1(1));
             site.wipe(g1(3));
@@ -254,9 +231,7 @@ class StandbyTest {
             site.restore(g1(2), NEWEST);
             site.promote("--take-over");
 
-            try (ArgosyClient client = site.client()) {
-                assertThat(read(client, "orders")).isEqualTo(expected);
-            }
+            assertThat(site.read("orders")).isEqualTo(expected);
         }
     }
 
@@ -283,11 +258,9 @@ class StandbyTest {
             standby.restoreAll(NEWEST).awaitRestores("failed");
 
             assertRejected(standby.tryPromote("--take-over"), "--copy promotes what was replayed");
-            assertThat(standby.promote("--copy").err()).contains("may lack newer entries");
+            standby.promote("--copy").assertErrContains("may lack newer entries");
 
-            try (ArgosyClient client = standby.client()) {
-                assertThat(read(client, "orders")).isEqualTo(expected);
-            }
+            assertThat(standby.read("orders")).isEqualTo(expected);
         }
     }
 
@@ -297,8 +270,7 @@ class StandbyTest {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
                 ArgosyClient client = primary.create().client();
-                Producer producer =
-                        client.producer().compression(Compression.NONE).build()) {
+                Producer producer = uncompressedProducer(client)) {
             standby.restoreAll(NEWEST).awaitRestores("following");
             Path unmounted = Files.move(primary.backupDir(), root.resolve("unmounted"));
             Files.createFile(primary.backupDir());
@@ -306,7 +278,7 @@ class StandbyTest {
             send(producer, "orders", "first-", 10, 100_000);
             await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
                     && !primary.backupStatuses().get(0).get("gaps").isEmpty());
-            assertThat(primary.run("cluster", "status").code()).isEqualTo(5);
+            primary.run("cluster status").assertExitCode(5);
             await().untilAsserted(() -> assertThat(get(primary, "/metrics").body())
                     .containsPattern("argosy_backup_gaps_total\\S* 1")
                     .containsPattern("argosy_backup_recent_gaps\\S* 1"));
@@ -338,39 +310,27 @@ class StandbyTest {
     void clonedBrokerGroupIsDetectedAndNeverMixedIntoTheBackup() throws Exception {
         try (Site original = new Site(root, "original", 1);
                 Site clone = new Site(root, "clone", 1)) {
-            Map<Position, String> expected = new HashMap<>();
             original.create().stopAll();
             copy(root.resolve("original"), root.resolve("clone"));
             original.ids().forEach(original::start);
             original.awaitReady();
-            try (ArgosyClient client = original.client();
-                    Producer producer = client.producer().build()) {
-                expected.putAll(send(producer, "orders", "original-", 10));
-                original.awaitArchived();
-            }
+            Map<Position, String> expected = original.sendOrders("original-", 10);
+            original.awaitArchived();
 
             clone.ids().forEach(clone::start);
             clone.awaitReady();
-            try (ArgosyClient client = clone.client();
-                    Producer producer = client.producer().build()) {
-                send(producer, "orders", "clone-", 40);
-            }
-
-            await().untilAsserted(() -> assertThat(
-                            clone.backupStatuses().get(0).get("state").asText())
-                    .isEqualTo("diverged"));
+            clone.sendOrders("clone-", 40);
+            clone.awaitBackupState("diverged");
             original.stopAll();
             clone.wipeAll();
             clone.restoreAll(NEWEST).promote("--copy");
-            try (ArgosyClient client = clone.client()) {
-                assertThat(read(client, "orders")).isEqualTo(expected);
-            }
+            assertThat(clone.read("orders")).isEqualTo(expected);
         }
     }
 
     /** Hands over, and returns the printed options of the promotion. */
     private static String[] handOver(Site primary) {
-        String printed = primary.runOk("backup", "hand-over", "--yes").out();
+        String printed = primary.runOk("backup hand-over --yes").out();
         return Pattern.compile("--take-over( --expect-mark \\S+)+")
                 .matcher(printed)
                 .results()
@@ -382,12 +342,9 @@ class StandbyTest {
 
     /** Checks that a promoted site has the acknowledged messages, and stores new ones at other offsets. */
     private static void assertContinuesAfter(Site promoted, Map<Position, String> acknowledged) {
-        try (ArgosyClient client = promoted.client();
-                Producer producer = client.producer().build()) {
-            assertThat(read(client, "orders")).containsAllEntriesOf(acknowledged);
-            assertThat(send(producer, "orders", "new-", 10))
-                    .doesNotContainKeys(acknowledged.keySet().toArray(Position[]::new));
-        }
+        assertThat(promoted.read("orders")).containsAllEntriesOf(acknowledged);
+        assertThat(promoted.sendOrders("new-", 10))
+                .doesNotContainKeys(acknowledged.keySet().toArray(Position[]::new));
     }
 
     private static void copy(Path from, Path to) throws IOException {

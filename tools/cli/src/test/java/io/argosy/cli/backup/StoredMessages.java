@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.client.ArgosyClient;
+import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
@@ -28,6 +29,17 @@ final class StoredMessages {
 
     static String body(ReceivedMessage message) {
         return new String(message.body(), UTF_8).strip();
+    }
+
+    static Producer uncompressedProducer(ArgosyClient client) {
+        return client.producer().compression(Compression.NONE).build();
+    }
+
+    static long brokerGroupCount(Map<Position, String> messages) {
+        return messages.keySet().stream()
+                .map(position -> position.queue().group())
+                .distinct()
+                .count();
     }
 
     /** Sends messages one by one, and returns where they were stored. */

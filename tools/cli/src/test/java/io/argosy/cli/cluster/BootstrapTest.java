@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.Broker;
-import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
-import io.argosy.server.config.HostPort;
 import io.argosy.wire.testing.Background;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -26,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code raft bootstrap}, as a script calls it that has just started the brokers. */
+/** Runs {@code raft bootstrap} like a script that has just started the brokers. */
 final class BootstrapTest {
 
     @TempDir
@@ -44,14 +42,7 @@ final class BootstrapTest {
     }
 
     private void start(int id, Path secret) {
-        HostPort client = requireNonNull(addresses.get(id)).client();
-        brokers.add(Broker.start(
-                BrokerConfig.local(
-                                id, addresses, client.withPort(0), directory.resolve("broker-" + id), secret, List.of())
-                        .withRaft(TestClusters.raftConfig(3)),
-                (exitCode, cause) -> {
-                    throw new AssertionError("replica " + id + " failed", cause);
-                }));
+        brokers.add(TestClusters.startReplica(id, addresses, directory, secret, List.of()));
     }
 
     @Test
@@ -61,20 +52,10 @@ final class BootstrapTest {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
 
+        String[] args = {"raft bootstrap --timeout 2m --admin", admin, "--secret-file", secret.toString()};
         CompletableFuture<Integer> code = CompletableFuture.supplyAsync(
-                () -> Run.execute(
-                        new PrintWriter(out, true),
-                        new PrintWriter(err, true),
-                        "raft",
-                        "bootstrap",
-                        "--admin",
-                        admin,
-                        "--secret-file",
-                        secret.toString(),
-                        "--timeout",
-                        "2m"),
-                Background.THREADS);
-        // No broker listens, then only the one that is asked does.
+                () -> Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), args), Background.THREADS);
+        // At first no broker listens, and then only the one that the command contacts.
         await().until(() -> err.toString().contains("connection refused"));
         start(1, secret);
         await().until(() -> err.toString().contains("did not say what its store is"));

@@ -68,7 +68,7 @@ final class BrokerGroupDrainTest {
         return requireNonNull(cluster.ports().addresses().get(1)).client();
     }
 
-    /** One story: each cluster costs seconds, and a group goes only once. */
+    /** A single scenario, because starting a cluster takes seconds and a broker group can be removed only once. */
     @Test
     void drainingAndRemovingABrokerGroupLosesAndReordersNoMessages() throws Exception {
         runOk("topic create orders --queues 2 --broker-group g1");
@@ -124,11 +124,10 @@ final class BrokerGroupDrainTest {
                     .contains("unread orders  2", "delayed   1", "transactions   1")
                     .anyMatch(left -> left.startsWith("old_routes"));
 
-            // Its routes are old, and it ends transactions where it began them.
-            assertThat(producer.send(orderMessage("old route").queueIndex(1).build())
-                            .queue()
-                            .group())
-                    .isEqualTo("g1");
+            // This producer has stale routes, and ends transactions in the broker group where it began them.
+            SendReceipt stale =
+                    producer.send(orderMessage("old route").queueIndex(1).build());
+            assertThat(stale.queue().group()).isEqualTo("g1");
             open.commit();
             assertThat(producer.recall("orders", delayed.recallHandle().orElseThrow()))
                     .isTrue();
@@ -145,7 +144,7 @@ final class BrokerGroupDrainTest {
                 .containsExactlyInAnyOrder(
                         "first", "buried", "committed", "old route", "refresh their route", "passed on");
 
-        // It has only ever read in the other group.
+        // This consumer group has read only from the other broker group.
         try (ArgosyClient client = client();
                 PullConsumer audit = client.pullConsumer("audit").build()) {
             audit.commit(new QueueRef("orders", "g2", 0), 0);
@@ -165,21 +164,15 @@ final class BrokerGroupDrainTest {
         awaitRoute("orders", queues -> anyHostedBy("g2", queues));
         try (ArgosyClient client = client();
                 Producer producer = client.producer().build()) {
-            assertThat(producer.send(orderMessage("refresh their route")
-                                    .queueIndex(0)
-                                    .build())
-                            .queue()
-                            .group())
-                    .isEqualTo("g2");
+            Message rerouted = orderMessage("refresh their route").queueIndex(0).build();
+            assertThat(producer.send(rerouted).queue().group()).isEqualTo("g2");
             for (int i = 0; i < 4; i++) {
-                assertThat(producer.send(Message.of("fresh" + i, new byte[1]))
-                                .queue()
-                                .group())
-                        .isEqualTo("g2");
+                SendReceipt receipt = producer.send(Message.of("fresh" + i, new byte[1]));
+                assertThat(receipt.queue().group()).isEqualTo("g2");
                 assertThat(runOk("topic create made" + i).out()).doesNotContain("g1");
             }
         }
-        // As the clients of Go and Rust, which ignore that a queue is read-only.
+        // Send like the Go and Rust clients, which ignore that a queue is read-only.
         cluster.replicas().advanceTime(Duration.ofSeconds(35));
         ManagedChannel channel =
                 PeerEndpoints.channel(firstBrokerAddress().resolve(), 1 << 20).build();
@@ -190,11 +183,8 @@ final class BrokerGroupDrainTest {
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                     .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             Resource orders = Resource.newBuilder().setName("orders").build();
-            await().until(() -> stub.queryRoute(io.argosy.proto.v2.QueryRouteRequest.newBuilder()
-                                    .setTopic(orders)
-                                    .build())
-                            .getMessageQueuesCount()
-                    == 4);
+            var query = io.argosy.proto.v2.QueryRouteRequest.newBuilder().setTopic(orders);
+            await().until(() -> stub.queryRoute(query.build()).getMessageQueuesCount() == 4);
             SendMessageRequest send = SendMessageRequest.newBuilder()
                     .addMessages(io.argosy.proto.v2.Message.newBuilder()
                             .setTopic(orders)
@@ -213,11 +203,13 @@ final class BrokerGroupDrainTest {
     }
 
     private void removeGroupPermanently() throws Exception {
-        Run unconfirmed = run("broker-group remove g1");
-        assertThat(unconfirmed.code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(unconfirmed.err())
-                .contains("this deletes 5 messages", "g1 still forwards the sends of 1 producer", "stubborn, last")
-                .contains("1 deleted topic that could still be restored: steps with 20 messages");
+        run("broker-group remove g1")
+                .assertFailed(
+                        CliExitCodes.USAGE,
+                        "this deletes 5 messages",
+                        "g1 still forwards the sends of 1 producer",
+                        "stubborn, last",
+                        "1 deleted topic that could still be restored: steps with 20 messages");
 
         runOk("broker-group remove g1 --yes");
         assertIsGone();
@@ -227,7 +219,7 @@ final class BrokerGroupDrainTest {
         cluster.replicas().start(1);
         assertIsGone();
 
-        // What 'argosy dev' waits for at its next start, also if the folder of a removed group is deleted.
+        // 'argosy dev' waits for these broker groups at its next start, even if a removed one's directory is deleted.
         assertThat(cluster.servingGroups()).containsExactly("g2");
         Files.createDirectory(directory.resolve("g4"));
         assertThat(DevCluster.groupsIn(directory)).isEqualTo(4);
@@ -254,22 +246,21 @@ final class BrokerGroupDrainTest {
         return TestClusters.client(cluster.endpoints());
     }
 
-    /** The name server hears of a topic a moment after its broker group, and commands wait only briefly for that. */
+    /** A new route reaches the name server with a delay, and commands wait only briefly for that. */
     private void awaitRoute(String topic, Predicate<List<QueueRef>> wanted) {
         await().ignoreExceptionsInstanceOf(ArgosyException.class).until(() -> {
-            // A client remembers what it was told.
+            // Clients cache routes.
             try (ArgosyClient client = client()) {
                 return wanted.test(client.queues(topic));
             }
         });
     }
 
-    /** Some of them, at least. */
     private static boolean anyHostedBy(String group, List<QueueRef> queues) {
         return queues.stream().anyMatch(queue -> queue.group().equals(group));
     }
 
-    /** A receive comes back empty if a broker group that has nothing holds it for its whole time. */
+    /** A receive returns nothing if it waits for its whole duration at a broker group without messages. */
     private List<String> read(String topic, String group, int count) {
         List<String> texts = new ArrayList<>();
         try (ArgosyClient client = client();
@@ -286,15 +277,13 @@ final class BrokerGroupDrainTest {
 
     private List<String> stages() throws IOException {
         List<String> stages = new ArrayList<>();
-        runOk("broker-group list -o json")
-                .json()
-                .get("items")
-                .forEach(item -> stages.add(
-                        item.get("name").asText() + " " + item.get("stage").asText()));
+        for (JsonNode item : runOk("broker-group list -o json").items()) {
+            stages.add(item.get("name").asText() + " " + item.get("stage").asText());
+        }
         return stages;
     }
 
-    /** Kind, topic, consumer group and count of each. */
+    /** Returns the kind, topic, consumer group and count of each item that remains in g1. */
     private List<String> remainingData() throws IOException {
         List<String> left = new ArrayList<>();
         for (JsonNode item : runOk("broker-group list -o json").json().at("/items/0/left")) {
@@ -309,7 +298,7 @@ final class BrokerGroupDrainTest {
     }
 
     private Run run(String command) {
-        return Run.asOperator(cluster, command.split(" ", -1));
+        return Run.asOperator(cluster, command);
     }
 
     private Run runOk(String command) {
@@ -317,8 +306,6 @@ final class BrokerGroupDrainTest {
     }
 
     private String runRejected(String command) {
-        Run run = run(command);
-        assertThat(run.code()).as(command + ": " + run.out() + run.err()).isEqualTo(CliExitCodes.REJECTED);
-        return run.err();
+        return run(command).assertExitCode(CliExitCodes.REJECTED).err();
     }
 }

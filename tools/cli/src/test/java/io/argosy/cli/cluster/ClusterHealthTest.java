@@ -25,7 +25,7 @@ import java.util.Optional;
 import org.assertj.core.api.AbstractStringAssert;
 import org.junit.jupiter.api.Test;
 
-/** What {@code argosy cluster status} says of a cluster that is not well, and what it names as the next step. */
+/** The health issues and advice that {@code argosy cluster status} derives from the replicas' statuses. */
 final class ClusterHealthTest {
 
     private static final Group GROUP =
@@ -40,9 +40,9 @@ final class ClusterHealthTest {
             .setClientsRequired(true)
             .build();
 
-    private static final ObservedReplica LEADER = observedReplica(replicaStatus(1, "LEADER"));
-    private static final ObservedReplica FOLLOWER_2 = observedReplica(replicaStatus(2, "FOLLOWER"));
-    private static final ObservedReplica FOLLOWER_3 = observedReplica(replicaStatus(3, "FOLLOWER"));
+    private static final ObservedReplica LEADER = observedReplica(leader());
+    private static final ObservedReplica FOLLOWER_2 = observedReplica(follower(2));
+    private static final ObservedReplica FOLLOWER_3 = observedReplica(follower(3));
 
     private static DescribeReplicaResponse.Builder replicaStatus(int id, String role) {
         DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
@@ -57,6 +57,18 @@ final class ClusterHealthTest {
                     MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(store(member)));
         }
         return response;
+    }
+
+    private static DescribeReplicaResponse.Builder leader() {
+        return replicaStatus(1, "LEADER");
+    }
+
+    private static DescribeReplicaResponse.Builder follower(int id) {
+        return replicaStatus(id, "FOLLOWER");
+    }
+
+    private static DescribeReplicaResponse.Builder emptyReplica(int id) {
+        return DescribeReplicaResponse.newBuilder().setReplicaId(id).setRole("UNBORN");
     }
 
     private static ByteString store(int number) {
@@ -90,24 +102,18 @@ final class ClusterHealthTest {
 
     @Test
     void openPortWithoutAccessControlIsReported() {
-        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").setOpenToAll(true)), FOLLOWER_2);
+        ClusterHealth health = health(observedReplica(leader().setOpenToAll(true)), FOLLOWER_2);
 
         assertThatOnly(health.notes()).contains("reach g1/1 over the network", "argosy cluster access log");
     }
 
     @Test
     void serversThatAllowPlaintextAreReported() {
-        NameServerInfo older = NameServerInfo.newBuilder()
-                .setAddress("127.0.0.1:8082")
-                .setState("REGISTERED")
-                .build();
-        NameServerInfo upgraded = older.toBuilder()
-                .setAddress("127.0.0.1:8092")
-                .setEncryption(ENCRYPTED)
-                .build();
+        var older = nameServer(8082, "REGISTERED");
+        var upgraded = nameServer(8092, "REGISTERED").setEncryption(ENCRYPTED);
         ClusterHealth health = health(
-                observedReplica(replicaStatus(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
-                observedReplica(replicaStatus(2, "FOLLOWER").clearEncryption().addNameServers(older)));
+                observedReplica(leader().addNameServers(older).addNameServers(upgraded)),
+                observedReplica(follower(2).clearEncryption().addNameServers(older)));
 
         assertThatOnly(health.notes())
                 .contains("g1/2, name server 127.0.0.1:8082 still accepts", "'peer.tls: required'");
@@ -117,19 +123,16 @@ final class ClusterHealthTest {
     void plaintextClientsAreReportedOnceAccessControlIsOn() {
         EncryptionInfo open = ENCRYPTED.toBuilder().setClientsRequired(false).build();
 
-        assertThat(notes(observedReplica(replicaStatus(1, "LEADER").setEncryption(open))))
-                .isEmpty();
-        assertThat(notes(observedReplica(replicaStatus(1, "LEADER").setChecksUsers(true))))
-                .isEmpty();
-        assertThatOnly(notes(observedReplica(
-                        replicaStatus(1, "LEADER").setEncryption(open).setChecksUsers(true))))
+        assertThat(leaderNotes(leader().setEncryption(open))).isEmpty();
+        assertThat(leaderNotes(leader().setChecksUsers(true))).isEmpty();
+        assertThatOnly(leaderNotes(leader().setEncryption(open).setChecksUsers(true)))
                 .contains("connect to g1/1", "'client.tls: required'");
     }
 
     @Test
     void resourcesThatEveryUserMayManageAreReportedOnce() {
-        DescribeReplicaResponse.Builder first = replicaStatus(1, "LEADER").addManagedByAll("topic:*");
-        DescribeReplicaResponse.Builder second = replicaStatus(2, "FOLLOWER").addManagedByAll("topic:*");
+        DescribeReplicaResponse.Builder first = leader().addManagedByAll("topic:*");
+        DescribeReplicaResponse.Builder second = follower(2).addManagedByAll("topic:*");
 
         assertThat(notes(observedReplica(first), observedReplica(second)))
                 .containsExactly(
@@ -141,21 +144,19 @@ final class ClusterHealthTest {
         EncryptionInfo.Builder ends = ENCRYPTED.toBuilder();
         long day = 86_400;
 
-        assertThat(notes(observedReplica(
-                        replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day)))))
+        assertThat(leaderNotes(leader().setEncryption(ends.setCertificateSeconds(14 * day))))
                 .isEmpty();
-        assertThat(notes(observedReplica(
-                        replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day - 1)))))
+        assertThat(leaderNotes(leader().setEncryption(ends.setCertificateSeconds(14 * day - 1))))
                 .containsExactly(
                         "the certificate that g1/1 presents to clients expires in 13 days: replace its files; no restart is"
                                 + " needed");
-        assertThatOnly(notes(observedReplica(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
+        assertThatOnly(leaderNotes(leader().setEncryption(ends.setCertificateSeconds(-1))))
                 .contains("has expired");
-        assertThat(notes(observedReplica(replicaStatus(1, "LEADER")
-                        .setEncryption(ends.setCertificateSeconds(day).setRenewSeconds(1)))))
-                .as("of one that lives for a few days")
+        assertThat(leaderNotes(
+                        leader().setEncryption(ends.setCertificateSeconds(day).setRenewSeconds(1))))
+                .as("a short-lived certificate that is not due for renewal")
                 .isEmpty();
-        assertThatOnly(notes(observedReplica(replicaStatus(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
+        assertThatOnly(leaderNotes(leader().setEncryption(ends.setRenewSeconds(-1))))
                 .contains("expires in 24 hours");
     }
 
@@ -163,49 +164,45 @@ final class ClusterHealthTest {
         return health(seen).notes();
     }
 
-    private static EncryptionInfo acceptingSecrets(String... secrets) {
+    private static List<String> leaderNotes(DescribeReplicaResponse.Builder leader) {
+        return notes(observedReplica(leader));
+    }
+
+    private static EncryptionInfo encryptionWith(String secrets) {
         EncryptionInfo.Builder info = ENCRYPTED.toBuilder();
-        for (String secret : secrets) {
+        for (String secret : secrets.split(",", -1)) {
             info.addClusterSecrets(ByteString.copyFromUtf8(secret));
         }
         return info.build();
     }
 
-    private static NameServerInfo nameServer(EncryptionInfo info) {
-        return NameServerInfo.newBuilder()
-                .setAddress("127.0.0.1:8082")
-                .setState("REGISTERED")
-                .setEncryption(info)
-                .build();
+    private static NameServerInfo.Builder nameServer(int port, String state) {
+        return NameServerInfo.newBuilder().setAddress("127.0.0.1:" + port).setState(state);
     }
 
-    private static ObservedReplica[] acceptingSecrets(
-            EncryptionInfo first, EncryptionInfo second, EncryptionInfo nameServer) {
+    /** Each argument lists the cluster secrets that one server accepts, separated by commas. */
+    private static ObservedReplica[] acceptingSecrets(String ofLeader, String ofFollower, String ofNameServer) {
+        var nameServer = nameServer(8082, "REGISTERED").setEncryption(encryptionWith(ofNameServer));
         return new ObservedReplica[] {
-            observedReplica(replicaStatus(1, "LEADER").setEncryption(first).addNameServers(nameServer(nameServer))),
-            observedReplica(replicaStatus(2, "FOLLOWER").setEncryption(second))
+            observedReplica(leader().setEncryption(encryptionWith(ofLeader)).addNameServers(nameServer)),
+            observedReplica(follower(2).setEncryption(encryptionWith(ofFollower)))
         };
     }
 
     @Test
     void serversThatStillAcceptTheOldSecretAreAProblem() {
-        assertThatOnly(problems(acceptingSecrets(
-                        acceptingSecrets("new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"))))
+        assertThatOnly(problems(acceptingSecrets("new", "old,new", "old,new")))
                 .startsWith("the old cluster secret is still accepted by name server 127.0.0.1:8082, replica g1/2: ")
                 .contains("only the new secret");
-        assertThat(problems(
-                        acceptingSecrets(acceptingSecrets("new"), acceptingSecrets("new"), acceptingSecrets("new"))))
-                .isEmpty();
+        assertThat(problems(acceptingSecrets("new", "new", "new"))).isEmpty();
     }
 
     @Test
     void serversWithoutTheNewSecretAreAProblem() {
-        assertThatOnly(problems(acceptingSecrets(
-                        acceptingSecrets("old", "new"), acceptingSecrets("old", "new"), acceptingSecrets("old"))))
+        assertThatOnly(problems(acceptingSecrets("old,new", "old,new", "old")))
                 .startsWith("the new cluster secret is missing on name server 127.0.0.1:8082: ");
-        // Its connection is from before the change.
-        assertThat(problems(
-                        acceptingSecrets(acceptingSecrets("new"), acceptingSecrets("new"), acceptingSecrets("old"))))
+        // The name server's connection was opened before the rotation.
+        assertThat(problems(acceptingSecrets("new", "new", "old")))
                 .containsExactly(
                         "name server 127.0.0.1:8082: its cluster secret differs from that of the other servers: correct the"
                                 + " file named by its 'secretFile' setting. The server reloads the file within seconds");
@@ -213,13 +210,10 @@ final class ClusterHealthTest {
 
     @Test
     void nameServerThatRejectsTheSecretIsAProblem() {
-        NameServerInfo rejects = NameServerInfo.newBuilder()
-                .setAddress("127.0.0.1:8082")
-                .setState("UNREACHABLE")
-                .setDetail("UNAUTHENTICATED the cluster secrets of the two sides differ")
-                .build();
+        var rejects = nameServer(8082, "UNREACHABLE")
+                .setDetail("UNAUTHENTICATED the cluster secrets of the two sides differ");
 
-        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").addNameServers(rejects)));
+        ClusterHealth health = health(observedReplica(leader().addNameServers(rejects)));
 
         assertThatOnly(health.problems())
                 .startsWith("name server 127.0.0.1:8082: its cluster secret differs from that of the other servers");
@@ -228,16 +222,14 @@ final class ClusterHealthTest {
 
     @Test
     void clusterSecretThatCannotDecryptUserSecretsIsAProblem() {
-        var locked = replicaStatus(1, "LEADER")
-                .setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
+        var locked = leader().setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
 
         assertThatOnly(problems(observedReplica(locked))).startsWith("no user can log in at replica g1/1");
     }
 
     @Test
     void secretRotationInProgressIsReported() {
-        ObservedReplica[] all = acceptingSecrets(
-                acceptingSecrets("old", "new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"));
+        ObservedReplica[] all = acceptingSecrets("old,new", "old,new", "old,new");
 
         assertThat(problems(all)).isEmpty();
         assertThatOnly(notes(all)).startsWith("all servers accept two cluster secrets");
@@ -246,19 +238,14 @@ final class ClusterHealthTest {
     @Test
     void clockSkewIsReported() {
         long hour = 3_600_000;
-        assertThat(problems(
-                        LEADER,
-                        observedReplica(replicaStatus(2, "FOLLOWER")
-                                .setClockAheadMillis(26 * hour)
-                                .setClocksCompared(3)),
-                        observedReplica(replicaStatus(3, "FOLLOWER")
-                                .setClockAheadMillis(-4_000)
-                                .setClocksCompared(3))))
+        var ahead = follower(2).setClockAheadMillis(26 * hour).setClocksCompared(3);
+        var slightlyBehind = follower(3).setClockAheadMillis(-4_000).setClocksCompared(3);
+        assertThat(problems(LEADER, observedReplica(ahead), observedReplica(slightlyBehind)))
                 .containsExactly(
                         "replica g1/2: the clock of its machine is 26 hours ahead of those of the other replicas. Message"
                                 + " timestamps use the other replicas' time, and this replica avoids becoming leader. Correct its clock");
-        assertThat(problems(observedReplica(
-                        replicaStatus(1, "LEADER").setClockAheadMillis(-90_000).setClocksCompared(2))))
+        assertThat(problems(
+                        observedReplica(leader().setClockAheadMillis(-90_000).setClocksCompared(2))))
                 .containsExactly(
                         "replica g1/1: the clock of its machine is 90 seconds behind that of the other replica, so one of"
                                 + " the two clocks is wrong. Check the clocks of both machines");
@@ -266,7 +253,7 @@ final class ClusterHealthTest {
 
     @Test
     void corruptRangesAreSummarizedInOneLine() {
-        DescribeReplicaResponse.Builder damaged = replicaStatus(2, "FOLLOWER").setHollow(true);
+        DescribeReplicaResponse.Builder damaged = follower(2).setHollow(true);
         for (int i = 0; i < 46; i++) {
             damaged.addDamage(DamageReport.newBuilder()
                     .setFile("f")
@@ -283,10 +270,7 @@ final class ClusterHealthTest {
 
     @Test
     void wipedReplicaGetsAdviceToReplaceItInsteadOfAddingItAgain() {
-        DescribeReplicaResponse.Builder emptied = DescribeReplicaResponse.newBuilder()
-                .setReplicaId(3)
-                .setRole("UNBORN")
-                .setStoreUuid(store(9));
+        var emptied = emptyReplica(3).setStoreUuid(store(9));
 
         assertThatOnly(problems(LEADER, FOLLOWER_2, observedReplica(emptied)))
                 .contains("replica g1/3 has lost its data")
@@ -296,7 +280,7 @@ final class ClusterHealthTest {
 
     @Test
     void fullDiskIsAProblem() {
-        assertThat(problems(LEADER, observedReplica(replicaStatus(2, "FOLLOWER").setDiskState("FULL")), FOLLOWER_3))
+        assertThat(problems(LEADER, observedReplica(follower(2).setDiskState("FULL")), FOLLOWER_3))
                 .containsExactly(
                         "replica g1/2 rejects new messages for all topics: its log has reached raft.maxBytes, or its disk is"
                                 + " full. It recovers automatically once there is free space");
@@ -304,10 +288,8 @@ final class ClusterHealthTest {
 
     @Test
     void exhaustedResourceIsReported() {
-        DescribeReplicaResponse.Builder full = replicaStatus(1, "LEADER")
-                .setDiskState("FULL")
-                .setDiskBytes(1_000_000)
-                .setLogBytes(5_000);
+        DescribeReplicaResponse.Builder full =
+                leader().setDiskState("FULL").setDiskBytes(1_000_000).setLogBytes(5_000);
 
         assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
                 .contains("its log has reached raft.maxBytes (5010 bytes)");
@@ -319,18 +301,17 @@ final class ClusterHealthTest {
 
     @Test
     void replicaThatStoppedItselfGetsRestartAdvice() {
-        DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER")
-                .addStopped(StoppedReplica.newBuilder()
-                        .setReplicaId(3)
-                        .setExitCode(65)
-                        .setReason("files of its state are damaged")
-                        .setAgeMillis(12_300));
+        DescribeReplicaResponse.Builder leader = leader().addStopped(StoppedReplica.newBuilder()
+                .setReplicaId(3)
+                .setExitCode(65)
+                .setReason("files of its state are damaged")
+                .setAgeMillis(12_300));
 
         assertThat(problems(observedReplica(leader), FOLLOWER_2, unresponsive(3, "connection refused")))
                 .containsExactly(
                         "replica g1/3 shut itself down 12 seconds ago, exit code 65: files of its state are damaged. Start"
                                 + " it again");
-        // It runs again: what it said then is over.
+        // Once the replica runs again, its stop reason is obsolete.
         assertThat(problems(observedReplica(leader), FOLLOWER_2, FOLLOWER_3)).isEmpty();
     }
 
@@ -349,11 +330,10 @@ final class ClusterHealthTest {
 
     @Test
     void deadReplicaIsReportedInOneLineWithTheEffectOfAnotherFailure() {
-        DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER")
-                .addPeers(PeerProgress.newBuilder()
-                        .setReplicaId(3)
-                        .setSilent(true)
-                        .setSilentMillis(52_900));
+        DescribeReplicaResponse.Builder leader = leader().addPeers(PeerProgress.newBuilder()
+                .setReplicaId(3)
+                .setSilent(true)
+                .setSilentMillis(52_900));
         ObservedReplica[] all = {observedReplica(leader), FOLLOWER_2, unresponsive(3, "connection refused")};
 
         assertThat(problems(all))
@@ -374,7 +354,7 @@ final class ClusterHealthTest {
 
         assertThatOnly(problems(down, down, down)).contains("none of its replicas responds");
         assertThat(problems(unresponsive(1, "no route"), unresponsive(2, "no route")))
-                .as("the name server hears them")
+                .as("the replicas are connected to the name server")
                 .containsExactly("replica g1/1: no route", "replica g1/2: no route");
     }
 
@@ -392,15 +372,15 @@ final class ClusterHealthTest {
         String copy = "two processes run with the data of replica 2";
 
         assertThat(problems(
-                        observedReplica(replicaStatus(1, "LEADER").addCopies(copy)),
+                        observedReplica(leader().addCopies(copy)),
                         FOLLOWER_2,
-                        observedReplica(replicaStatus(3, "FOLLOWER").addCopies(copy))))
+                        observedReplica(follower(3).addCopies(copy))))
                 .containsExactly(copy);
     }
 
     @Test
     void frequentLeaderChangesAreANoteNotAProblem() {
-        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").setRecentLeaderChanges(9)));
+        ClusterHealth health = health(observedReplica(leader().setRecentLeaderChanges(9)));
 
         assertThat(health.problems()).isEmpty();
         assertThatOnly(health.notes()).contains("broker group g1 had 9 leader changes in 10 minutes");
@@ -410,7 +390,7 @@ final class ClusterHealthTest {
     void oneMessageThatWasDeletedUnreadIsReportedInTheSingular() {
         var lost = DeletedUnread.newBuilder().setGroup("slow").setTopic("load").setMessages(1);
 
-        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").addDeletedUnread(lost)));
+        ClusterHealth health = health(observedReplica(leader().addDeletedUnread(lost)));
 
         assertThatOnly(health.notes()).contains("1 unread message was deleted from topic load");
     }
@@ -423,9 +403,8 @@ final class ClusterHealthTest {
                 .setMessages(9820)
                 .build();
         ClusterHealth health = health(
-                observedReplica(replicaStatus(1, "LEADER")
-                        .addDeletedUnread(lost.toBuilder().setMessages(40))),
-                observedReplica(replicaStatus(2, "FOLLOWER").addDeletedUnread(lost)));
+                observedReplica(leader().addDeletedUnread(lost.toBuilder().setMessages(40))),
+                observedReplica(follower(2).addDeletedUnread(lost)));
 
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
@@ -437,7 +416,7 @@ final class ClusterHealthTest {
     void fewerThanThreeVotersIsANoteAndNotAProblem() {
         List<List<String>> notes = new ArrayList<>();
         for (int voters = 1; voters <= 3; voters++) {
-            DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER");
+            DescribeReplicaResponse.Builder leader = leader();
             leader.getMembersBuilderList().stream().skip(voters).forEach(member -> member.setVoter(false));
             ClusterHealth health = health(observedReplica(leader));
             assertThat(health.problems()).isEmpty();
@@ -453,9 +432,8 @@ final class ClusterHealthTest {
 
     @Test
     void topicThatRejectsSendsIsAProblem() {
-        assertThat(problems(observedReplica(replicaStatus(1, "LEADER")
-                        .addFullTopics(
-                                FullTopic.newBuilder().setTopic("payments").setGroup("settle")))))
+        var payments = FullTopic.newBuilder().setTopic("payments").setGroup("settle");
+        assertThat(problems(observedReplica(leader().addFullTopics(payments))))
                 .containsExactly(
                         "topic payments rejects new messages, because it must keep the messages that consumer group settle has not"
                                 + " read; start more consumers of settle");
@@ -463,10 +441,8 @@ final class ClusterHealthTest {
 
     @Test
     void topicThatBlocksSendsToAllTopicsIsReportedWithItsSlowConsumerGroup() {
-        assertThat(problems(observedReplica(replicaStatus(1, "LEADER")
-                        .setDiskState("FULL")
-                        .addFullTopics(
-                                FullTopic.newBuilder().setTopic("payments").setGroup("settle")))))
+        var payments = FullTopic.newBuilder().setTopic("payments").setGroup("settle");
+        assertThat(problems(observedReplica(leader().setDiskState("FULL").addFullTopics(payments))))
                 .hasSize(2)
                 .anySatisfy(problem -> assertThat(problem)
                         .startsWith("topic payments rejects new messages")
@@ -475,17 +451,10 @@ final class ClusterHealthTest {
 
     @Test
     void nameServerIsNotBlamedForAReplicaThatLostItsData() {
-        NameServerInfo unreachable = NameServerInfo.newBuilder()
-                .setAddress("127.0.0.1:9")
-                .setState("UNREACHABLE")
-                .build();
-        ObservedReplica emptied = observedReplica(DescribeReplicaResponse.newBuilder()
-                .setReplicaId(3)
-                .setRole("UNBORN")
-                .setStoreUuid(store(9))
-                .setEncryption(ENCRYPTED)
-                .addNameServers(unreachable));
-        ObservedReplica follower = observedReplica(replicaStatus(2, "FOLLOWER").addNameServers(unreachable));
+        var unreachable = nameServer(9, "UNREACHABLE");
+        ObservedReplica emptied = observedReplica(
+                emptyReplica(3).setStoreUuid(store(9)).setEncryption(ENCRYPTED).addNameServers(unreachable));
+        ObservedReplica follower = observedReplica(follower(2).addNameServers(unreachable));
 
         assertThat(notes(LEADER, emptied)).isEmpty();
         assertThat(notes(LEADER, follower, emptied))
@@ -495,10 +464,8 @@ final class ClusterHealthTest {
 
     @Test
     void lostMajorityGetsRecoveryAdvice() {
-        List<String> problems = problems(
-                unresponsive(1, "down"),
-                observedReplica(replicaStatus(2, "FOLLOWER").setLeaderId(0)),
-                unresponsive(3, "down"));
+        List<String> problems =
+                problems(unresponsive(1, "down"), observedReplica(follower(2).setLeaderId(0)), unresponsive(3, "down"));
 
         assertThat(problems.get(0))
                 .isEqualTo(
@@ -508,14 +475,10 @@ final class ClusterHealthTest {
 
     @Test
     void restartIsNotSuggestedForReplicasThatLostTheirData() {
-        List<DescribeReplicaResponse> responses = new ArrayList<>();
-        responses.add(replicaStatus(1, "FOLLOWER").setLeaderId(0).build());
-        for (int id = 2; id <= 3; id++) {
-            responses.add(DescribeReplicaResponse.newBuilder()
-                    .setReplicaId(id)
-                    .setRole("UNBORN")
-                    .build());
-        }
+        List<DescribeReplicaResponse> responses = List.of(
+                follower(1).setLeaderId(0).build(),
+                emptyReplica(2).build(),
+                emptyReplica(3).build());
 
         assertThat(NoLeaderDiagnosis.problem(responses.get(0), responses))
                 .isEqualTo(

@@ -31,14 +31,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code argosy raft drain}. With {@code -Dargosy.drains=20} it goes on for so many, and looks at the time too. */
+/** {@code argosy raft drain}. With {@code -Dargosy.drains=20}, it drains 20 times and checks each duration. */
 @Timeout(480)
 final class DrainTest {
 
     private static final int TIMED_DRAINS = Integer.getInteger("argosy.drains", 0);
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** What all say of themselves; 1 leads, and sees the others caught up. */
+    /** Returns the statuses of all replicas. Replica 1 is the leader. */
     private static List<DescribeReplicaResponse> group(int voters, int... lagging) {
         DescribeReplicaResponse.Builder leader = DescribeReplicaResponse.newBuilder()
                 .setGroupName("g1")
@@ -132,14 +132,13 @@ final class DrainTest {
                         "hosts: " + hosts + "\nself: 3\nsecretFile: " + cluster.secretFile())
                 .toString();
 
-        Run drained = Run.of("raft", "drain", "--config", file, "--wait", "2m");
+        Run drained = Run.of("raft drain --config", file, "--wait", "2m");
 
         assertThat(drained.out()).as(drained.err()).startsWith("replica 3 ").contains("you can stop it now");
         assertThat(runOk(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
-        Run.of("raft", "drain", "--config", file, "--undo").assertSucceeded();
-        assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err())
-                .contains("either --replica or --config");
-        assertThat(Run.of("raft", "drain", "--config", file + "x").code()).isEqualTo(2);
+        Run.of("raft drain --config", file, "--undo").assertSucceeded();
+        Run.of("raft drain --config", file, "--replica", "3").assertErrContains("either --replica or --config");
+        Run.of("raft drain --config", file + "x").assertExitCode(2);
     }
 
     private static void drainTheLeader(DevCluster cluster) {
@@ -147,18 +146,18 @@ final class DrainTest {
         assertThat(runOk(cluster, "raft drain --replica 2 --wait 2m")).contains("stop it now");
         if (TIMED_DRAINS > 0) {
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(2));
-            // A leader looks for a better one every 0.6 s.
+            // A leader checks for a replica with a higher priority every 0.6 s.
             await().during(Duration.ofMillis(1500)).until(() -> !isLeader(cluster, 2));
         }
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(
-                                Run.asOperator(cluster, "raft", "status").out())
-                        .containsPattern("2 +VOTER .*drained")
-                        .doesNotContain("disk slow"));
+                .untilAsserted(
+                        () -> assertThat(Run.asOperator(cluster, "raft status").out())
+                                .containsPattern("2 +VOTER .*drained")
+                                .doesNotContain("disk slow"));
         awaitRejection(cluster, "raft drain --replica 3 --wait 0s", "replica 2 is drained");
     }
 
-    /** During an election there is another reason. */
+    /** Retries, because the error differs during an election. */
     private static void awaitRejection(DevCluster cluster, String command, String reason) {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(runRejected(cluster, command)).contains(reason));
@@ -169,12 +168,12 @@ final class DrainTest {
     }
 
     private static String runOk(DevCluster cluster, String command) {
-        return Run.asOperator(cluster, command.split(" ", -1)).assertSucceeded().out();
+        return Run.asOperator(cluster, command).assertSucceeded().out();
     }
 
     private static String runRejected(DevCluster cluster, String command) {
-        Run run = Run.asOperator(cluster, command.split(" ", -1));
-        assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.REJECTED);
-        return run.err();
+        return Run.asOperator(cluster, command)
+                .assertExitCode(CliExitCodes.REJECTED)
+                .err();
     }
 }

@@ -16,7 +16,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,10 +31,9 @@ final class InitClusterTest {
     void filesConfigureEveryHostAndCloseTheClientPortToAnonymousRemoteClients() throws IOException {
         Instant before = Instant.now().minusSeconds(1);
 
-        Run run = init("--hosts", "mq1,mq2,mq3");
-
-        assertThat(run.code()).as(run.err()).isZero();
-        assertThat(run.out()).contains("systemctl enable --now argosy-namesrv argosy-broker@g1");
+        init("--hosts", "mq1,mq2,mq3")
+                .assertSucceeded()
+                .assertOutContains("systemctl enable --now argosy-namesrv argosy-broker@g1");
         BrokerConfig config = read("g1", "mq3");
         assertThat(config.replica()).isEqualTo(3);
         assertThat(config.nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:8082", "mq3:8082");
@@ -63,9 +61,8 @@ final class InitClusterTest {
 
     @Test
     void additionalGroupGetsOnlyItsOwnFile() {
-        Run run = init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000");
-
-        assertThat(run.err()).contains("at least three hosts");
+        init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000")
+                .assertErrContains("at least three hosts");
         assertThat(outputDir().toFile().list()).containsExactly("broker-g2.yaml");
         assertThat(read("g2", "mq5").nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:9000");
     }
@@ -108,9 +105,7 @@ final class InitClusterTest {
     }
 
     private Run init(String... options) {
-        return Run.of(
-                Stream.concat(Stream.of("cluster", "init", "--out", outputDir().toString()), Stream.of(options))
-                        .toArray(String[]::new));
+        return Run.withOptions(Run.words("cluster init --out", outputDir().toString()), options);
     }
 
     private BrokerConfig read(String group, String self) {

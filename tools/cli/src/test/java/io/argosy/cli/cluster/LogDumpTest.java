@@ -20,8 +20,6 @@ import io.argosy.raft.storage.FileSystemDisk;
 import io.argosy.wire.batch.CompactBatch;
 import io.argosy.wire.batch.CompactBatchBuilder;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,17 +35,11 @@ final class LogDumpTest {
     @TempDir
     private Path directory;
 
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
-
     @Test
     void entriesAreDecodedWithoutABroker() throws IOException {
         writeLog();
 
-        int code = dump("-o", "jsonl");
-
-        assertThat(code).isZero();
-        List<JsonNode> items = items();
+        List<JsonNode> items = dumpedItems();
         assertThat(items.get(0).get("item").asText()).isEqualTo("segment");
         assertThat(items).anySatisfy(item -> {
             assertThat(item.path("index").asLong()).isEqualTo(3);
@@ -68,8 +60,7 @@ final class LogDumpTest {
         }
         writeLog(new PublishMultiQueue(1, batches));
 
-        assertThat(dump("-o", "jsonl")).isZero();
-        assertThat(items()).anySatisfy(item -> {
+        assertThat(dumpedItems()).anySatisfy(item -> {
             assertThat(item.path("command").asText()).isEqualTo("PUBLISH_MULTI");
             assertThat(item.path("batches").findValuesAsText("queueId")).containsExactly("3", "5");
         });
@@ -83,34 +74,26 @@ final class LogDumpTest {
         bytes[at] ^= 1;
         Files.write(segment, bytes);
 
-        int code = dump();
-
-        assertThat(code).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(out.toString()).contains("CORRUPTION");
+        dump().assertExitCode(CliExitCodes.PARTIAL).assertOutContains("CORRUPTION");
     }
 
     @Test
     void directoryWithoutSegmentsIsAUsageError() {
-        assertThat(dump()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(err.toString()).contains("segment");
+        dump().assertFailed(CliExitCodes.USAGE, "segment");
     }
 
     @Test
     void nonSegmentFileIsAUsageError() throws IOException {
         Path file = Files.writeString(directory.resolve("README.md"), "# not a segment");
 
-        int code = Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), "log", "dump", file.toString());
-
-        assertThat(code).isEqualTo(CliExitCodes.USAGE);
-        assertThat(err.toString()).contains("not a segment file");
+        Run.of("log dump", file.toString()).assertFailed(CliExitCodes.USAGE, "not a segment file");
     }
 
     @Test
     void startIndexBeyondTheEndIsReported() throws IOException {
         writeLog();
 
-        assertThat(dump("--from", "99")).isZero();
-        assertThat(err.toString()).contains("the log ends at index 3");
+        dump("--from", "99").assertSucceeded().assertErrContains("the log ends at index 3");
     }
 
     private Path writeLog() throws IOException {
@@ -137,15 +120,13 @@ final class LogDumpTest {
         }
     }
 
-    private int dump(String... more) {
-        List<String> args = new ArrayList<>(List.of("log", "dump", directory.toString()));
-        args.addAll(List.of(more));
-        return Run.execute(new PrintWriter(out, true), new PrintWriter(err, true), args.toArray(String[]::new));
+    private Run dump(String... options) {
+        return Run.withOptions(Run.words("log dump", directory.toString()), options);
     }
 
-    private List<JsonNode> items() throws IOException {
+    private List<JsonNode> dumpedItems() throws IOException {
         List<JsonNode> items = new ArrayList<>();
-        for (String line : out.toString().lines().toList()) {
+        for (String line : dump("-o", "jsonl").assertSucceeded().lines()) {
             items.add(new ObjectMapper().readTree(line));
         }
         return items;

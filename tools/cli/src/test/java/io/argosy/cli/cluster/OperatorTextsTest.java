@@ -8,7 +8,7 @@ import io.argosy.proto.v1.MemberInfo;
 import io.argosy.proto.v1.PeerProgress;
 import org.junit.jupiter.api.Test;
 
-/** What an operator reads of states that a running group is in for a moment only. */
+/** The output for transient states of a broker group. */
 final class OperatorTextsTest {
 
     private static final DescribeReplicaResponse GROUP = DescribeReplicaResponse.newBuilder()

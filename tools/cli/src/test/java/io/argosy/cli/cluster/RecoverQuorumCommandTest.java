@@ -6,13 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.Broker;
-import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.embedded.PortBlockReservation;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,8 +46,7 @@ final class RecoverQuorumCommandTest {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to change the owner of a file");
         Files.setAttribute(Files.createFile(directory.resolve("identity")), "unix:uid", 54321);
 
-        Run.of("raft", "recover", "--data=" + directory)
-                .assertFailed(CliExitCodes.REJECTED, "belongs to user", "sudo -u");
+        Run.of("raft recover", "--data=" + directory).assertFailed(CliExitCodes.REJECTED, "belongs to user", "sudo -u");
         assertThat(directory.toFile().list()).containsExactly("identity");
     }
 
@@ -58,14 +54,12 @@ final class RecoverQuorumCommandTest {
         Path secret = Files.writeString(directory.resolve("cluster.secret"), "5".repeat(64));
         List<Broker> brokers = new ArrayList<>();
         try {
-            addresses.forEach((id, own) -> brokers.add(Broker.start(
-                    BrokerConfig.local(id, addresses, own.client().withPort(0), dataDirectory(id), secret, List.of())
-                            .withRaft(TestClusters.raftConfig(3)),
-                    (exitCode, cause) -> {
-                        throw new AssertionError("replica " + id + " failed", cause);
-                    })));
+            addresses
+                    .keySet()
+                    .forEach(id -> brokers.add(TestClusters.startReplica(id, addresses, directory, secret, List.of())));
             String admin = requireNonNull(addresses.get(1)).admin().toString();
-            runOk(List.of("raft", "bootstrap", "--admin=" + admin, "--secret-file=" + secret, "--timeout=2m"));
+            Run.of("raft bootstrap --timeout=2m --admin=" + admin, "--secret-file=" + secret)
+                    .assertSucceeded();
         } finally {
             brokers.forEach(Broker::close);
         }
@@ -79,19 +73,10 @@ final class RecoverQuorumCommandTest {
                 command.add("--dead=" + id + "=" + own.peer());
             }
         });
-        return runOk(command);
+        return Run.of(command.toArray(String[]::new)).assertSucceeded().err();
     }
 
     private Path dataDirectory(int id) {
         return directory.resolve("broker-" + id);
-    }
-
-    /** Runs a command that must succeed, and returns its standard error. */
-    private static String runOk(List<String> arguments) {
-        StringWriter err = new StringWriter();
-        int exitCode = Run.execute(
-                new PrintWriter(new StringWriter()), new PrintWriter(err, true), arguments.toArray(String[]::new));
-        assertThat(exitCode).as(err.toString()).isZero();
-        return err.toString();
     }
 }

@@ -12,12 +12,10 @@ import io.argosy.admin.CommandFailure;
 import io.argosy.admin.ParallelRequests;
 import io.argosy.admin.change.MembershipOperations;
 import io.argosy.broker.Broker;
-import io.argosy.broker.BrokerConfig;
 import io.argosy.broker.ReplicaAddresses;
 import io.argosy.cli.Run;
 import io.argosy.cli.StandaloneNameServer;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.connection.ClusterConnectionOptions;
 import io.argosy.client.ClusterDescription.Group;
 import io.argosy.embedded.DevPorts;
 import io.argosy.embedded.PortBlockReservation;
@@ -26,8 +24,6 @@ import io.argosy.server.config.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,9 +36,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /**
  * Tests that the error for a rejected change gives the reason and the operator's next step. Rejections that depend on
@@ -72,7 +65,7 @@ final class RejectedChangesTest {
         for (int id = 1; id <= 3; id++) {
             start(id, ports.addresses());
         }
-        // The first call between replicas may take longer than a birth waits for it.
+        // The first request between replicas may take longer than the bootstrap waits.
         await().ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> broker(1).node().bootstrap().join() != null);
         TestClusters.awaitReady(brokers.values(), namesrv);
@@ -93,160 +86,91 @@ final class RejectedChangesTest {
         String nobody = "the group has no replica 9: 'argosy raft status' lists its replicas";
 
         // Unknown ids.
-        assertRejected(nobody, "promote", "--replica", "9");
-        assertRejected(nobody, "remove", "--replica", "9");
-        assertRejected(nobody, "transfer", "--to", "9");
-        assertRejected(nobody, "priority", "--replica", "9", "--priority", "1");
+        assertRejected(nobody, "promote --replica 9");
+        assertRejected(nobody, "remove --replica 9");
+        assertRejected(nobody, "transfer --to 9");
+        assertRejected(nobody, "priority --replica 9 --priority 1");
         assertRejected(
-                "broker group g1 has no replica 9: 'argosy raft status' lists its replicas", "scrub", "--replica", "9");
-        assertRejected(nobody, "replace", "--replica", "9", "--with", "4", "--peer", peer(4));
-        // A replica in its own place, or another voter in it: the group would only have one less.
+                "broker group g1 has no replica 9: 'argosy raft status' lists its replicas", "scrub --replica 9");
+        assertRejected(nobody, "replace --replica 9 --with 4 --peer " + peer(4));
+        // Replacing a replica with itself or with another voter would only shrink the broker group.
         assertUsageError(
                 "replica " + third + " cannot replace itself: set --with to an ID that was never used",
-                "replace",
-                "--replica",
-                "" + third,
-                "--with",
-                "" + third,
-                "--peer",
-                peer(third));
+                "replace --replica " + third + " --with " + third + " --peer " + peer(third));
         assertRejected(
                 "replica " + second + " is already a voter, so it cannot replace replica " + third
                         + ". Set --with to an ID that was never used. If you only want to finish an interrupted replacement or to reduce the"
                         + " number of voters, run 'argosy raft remove --replica " + third + "'",
-                "replace",
-                "--replica",
-                "" + third,
-                "--with",
-                "" + second,
-                "--peer",
-                peer(second));
+                "replace --replica " + third + " --with " + second + " --peer " + peer(second));
         // Nothing to do.
-        assertRejected(
-                "replica " + second + " is already a voter: no change is needed", "promote", "--replica", "" + second);
-        assertThat(run("transfer", "--to", "" + leader).out()).startsWith("replica " + leader + " is the leader");
-        runOk("transfer", "--to", "" + leader);
+        assertRejected("replica " + second + " is already a voter: no change is needed", "promote --replica " + second);
+        assertThat(run("transfer --to " + leader).out()).startsWith("replica " + leader + " is the leader");
+        runOk("transfer --to " + leader);
         // Ids and stores in use.
         assertRejected(
                 "replica " + second + " is already a member; if its disk is new or was wiped it needs a new id: add it"
                         + " with a new id, then remove the old id",
-                "add",
-                "--replica",
-                "" + second,
-                "--peer",
-                peer(second));
+                "add --replica " + second + " --peer " + peer(second));
         assertRejected(
                 "the process at " + peer(second) + " is replica " + second
                         + ", not 4: specify the peer address of replica 4",
-                "add",
-                "--replica",
-                "4",
-                "--peer",
-                peer(second));
+                "add --replica 4 --peer " + peer(second));
         assertRejected(
                 "cannot reach replica 4 at " + peer(4)
                         + " (no process listens there): check that it is running and that this is its peer address",
-                "add",
-                "--replica",
-                "4",
-                "--peer",
-                peer(4));
-        Run noAddress = run("add", "--replica", "4", "--peer", "4");
-        assertThat(noAddress.code()).isEqualTo(CliExitCodes.USAGE);
+                "add --replica 4 --peer " + peer(4));
+        Run noAddress = run("add --replica 4 --peer 4");
+        noAddress.assertExitCode(CliExitCodes.USAGE);
         assertThat(noAddress.err())
                 .isEqualTo("argosy: '4' is not a valid address; use HOST:PORT" + System.lineSeparator());
-        assertUsageError("'0' is not a replica ID: use a number from 1 to 1023", "promote", "--replica", "0");
+        assertUsageError("'0' is not a replica ID: use a number from 1 to 1023", "promote --replica 0");
         assertUsageError(
-                "'5000' is not a replica ID: use a number from 1 to 1023",
-                "add",
-                "--replica",
-                "5000",
-                "--peer",
-                peer(4));
+                "'5000' is not a replica ID: use a number from 1 to 1023", "add --replica 5000 --peer " + peer(4));
         assertUsageError(
                 "'1024' is not a replica ID: use a number from 1 to 1023",
-                "replace",
-                "--replica",
-                "1",
-                "--with",
-                "1024",
-                "--peer",
-                peer(4));
-        assertUsageError(
-                "'256' is not a priority: use a number from 0 to 255",
-                "priority",
-                "--replica",
-                "1",
-                "--priority",
-                "256");
-        assertUsageError("--rate must be positive", "scrub", "--rate", "0");
-        assertUsageError("--rate must be positive", "scrub", "--rate", "-1");
+                "replace --replica 1 --with 1024 --peer " + peer(4));
+        assertUsageError("'256' is not a priority: use a number from 0 to 255", "priority --replica 1 --priority 256");
+        assertUsageError("--rate must be positive", "scrub --rate 0");
+        assertUsageError("--rate must be positive", "scrub --rate -1");
 
-        // A learner, then one that is gone.
+        // A learner, first running and then stopped.
         start(4, addressesWithFourth());
         String admin = fourthClient.withPort(fourthClient.port() + 2).toString();
         assertRejected(
                 admin
                         + " is the admin port of replica 4, but --peer requires the peer port. The default peer address would be "
                         + peer(4),
-                "add",
-                "--replica",
-                "4",
-                "--peer",
-                admin);
+                "add --replica 4 --peer " + admin);
         String otherAdmin =
                 requireNonNull(ports.addresses().get(second)).admin().toString();
         assertRejected(
                 "the server at " + otherAdmin + " is replica " + second
                         + ", not 4: specify the admin address of replica 4",
-                "add",
-                "--replica",
-                "4",
-                "--peer",
-                peer(4),
-                "--admin",
-                otherAdmin);
+                "add --replica 4 --peer " + peer(4) + " --admin " + otherAdmin);
         String closed = ports.namesrvAt(3).toString();
         assertRejected(
                 "cannot reach replica 4 at the admin address " + closed + ": the admin port " + closed
                         + " cannot be reached (connection refused); check that the broker is running",
-                "add",
-                "--replica",
-                "4",
-                "--peer",
-                peer(4),
-                "--admin",
-                closed);
+                "add --replica 4 --peer " + peer(4) + " --admin " + closed);
         assertThat(broker(leader).node().status().membership().orElseThrow().members())
                 .hasSize(3);
-        runOk("add", "--replica", "4", "--peer", peer(4), "--admin", admin);
+        runOk("add --replica 4 --peer " + peer(4) + " --admin " + admin);
         assertRejected(
-                "replica 4 is a learner, and a learner cannot be the leader: promote it first",
-                "transfer",
-                "--to",
-                "4");
+                "replica 4 is a learner, and a learner cannot be the leader: promote it first", "transfer --to 4");
         assertRejected(
                 "replica ID 4 is already used by a member at an address other than " + peer(second)
                         + ". Choose an ID that was never used, or remove replica " + third
                         + " with 'argosy raft remove'",
-                "replace",
-                "--replica",
-                "" + third,
-                "--with",
-                "4",
-                "--peer",
-                peer(second));
+                "replace --replica " + third + " --with 4 --peer " + peer(second));
         broker(4).close();
         brokers.remove(4);
         await().untilAsserted(() -> assertRejected(
                 "replica 4 does not respond to the leader: start it, or fix the network between them",
-                "promote",
-                "--replica",
-                "4"));
-        // While it waits it says why, and then not again.
+                "promote --replica 4"));
+        // A waiting command prints the reason only once.
         await().untilAsserted(() -> {
-            Run promoted = run("promote", "--replica", "4", "--wait", "3s");
-            assertThat(promoted.code()).isEqualTo(CliExitCodes.REJECTED);
+            Run promoted = run("promote --replica 4 --wait 3s");
+            promoted.assertExitCode(CliExitCodes.REJECTED);
             assertThat(promoted.err())
                     .containsOnlyOnce(
                             "replica 4 does not respond to the leader: start it, or fix the network between them")
@@ -254,37 +178,29 @@ final class RejectedChangesTest {
                             "argosy: the operation timed out and is making no progress; check the replicas with 'argosy raft status'"
                                     + System.lineSeparator());
         });
-        runOk("remove", "--replica", "4");
+        runOk("remove --replica 4");
         assertRejected(
-                "replica 4 was removed, and ids cannot be reused: add a replica with a new id",
-                "promote",
-                "--replica",
-                "4");
+                "replica 4 was removed, and ids cannot be reused: add a replica with a new id", "promote --replica 4");
         assertRejected(
                 "id 4 belonged to a replica that was removed, and ids cannot be reused: configure the new replica"
                         + " with a new id",
-                "add",
-                "--replica",
-                "4",
-                "--peer",
-                peer(4));
+                "add --replica 4 --peer " + peer(4));
 
         // The wrong secret, and no name server.
         Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
-        Run run = Run.of("raft", "status", "-e", endpoints(), "--secret-file", wrong.toString());
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+        Run run = Run.of("raft status -e", endpoints(), "--secret-file", wrong.toString());
+        run.assertExitCode(CliExitCodes.REJECTED);
         assertThat(run.err())
                 .startsWith("argosy: the admin port 127.0.0.1:")
                 .contains(
                         " does not accept the cluster secret; pass the same secret file that the servers' 'secretFile' setting names");
         String nowhere = ports.namesrvAt(3).toString();
         await().untilAsserted(() -> {
-            Run unreachable =
-                    Run.of("raft", "status", "-e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms");
-            unreachable.assertFailed(
-                    CliExitCodes.NOT_REACHABLE,
-                    "argosy: cannot connect to " + nowhere
-                            + " (connection refused); check --endpoints, and check that the server is running");
+            Run.of("raft status -e", nowhere, "--secret-file", secret.toString(), "--timeout", "500ms")
+                    .assertFailed(
+                            CliExitCodes.NOT_REACHABLE,
+                            "argosy: cannot connect to " + nowhere
+                                    + " (connection refused); check --endpoints, and check that the server is running");
         });
 
         // With too few voters left, no replica can lead.
@@ -292,32 +208,30 @@ final class RejectedChangesTest {
         brokers.remove(third);
         await().untilAsserted(() -> assertRejected(
                 "replica " + third + " does not respond to the leader: start it, or choose another replica",
-                "transfer",
-                "--to",
-                "" + third));
-        // Nor is the leader removed, and it goes on leading. Each is tried for two seconds, so all are tried at once.
+                "transfer --to " + third));
+        // No running voter can be removed. Each removal is retried for two seconds, so they run in parallel.
         long term = broker(leader).node().status().term();
         String tooFew = "only 1 of the 2 voters in the new membership respond, and a commit needs 2: start the"
                 + " others, or first remove the replicas that are permanently lost";
         inParallel(
-                () -> assertRejected(tooFew, "remove", "--replica", "" + second),
-                () -> assertRejected(tooFew, "remove", "--replica", "" + leader),
+                () -> assertRejected(tooFew, "remove --replica " + second),
+                () -> assertRejected(tooFew, "remove --replica " + leader),
                 () -> assertThatThrownBy(() -> removeAskingAFollowerFirst(leader, second))
                         .isInstanceOf(CommandFailure.class)
                         .hasMessage(tooFew));
         assertThat(broker(leader).node().status().isLeader()).isTrue();
         assertThat(broker(leader).node().status().term()).isEqualTo(term);
 
-        // What the leader knows of the one that is gone.
+        // The leader's view of the stopped replica.
         assertThat(run("status").out()).containsPattern("(?m)^" + third + " .* UNREACHABLE, silent \\d+\\.\\d s$");
-        JsonNode members = run("status", "-o", "json").json().get("members");
+        JsonNode members = run("status -o json").json().get("members");
         for (JsonNode member : members) {
             boolean gone = member.get("replicaId").asInt() == third;
             assertThat(member.get("silent").asBoolean()).isEqualTo(gone);
             assertThat(member.get("caughtUp").asBoolean()).isEqualTo(!gone);
         }
-        Run cluster = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
-        assertThat(cluster.code()).isEqualTo(CliExitCodes.PARTIAL);
+        Run cluster = clusterStatus();
+        cluster.assertExitCode(CliExitCodes.PARTIAL);
         assertThat(cluster.out())
                 .containsPattern("replica g1/" + third + " has been unresponsive for \\d+ (second|minute)");
 
@@ -329,41 +243,30 @@ final class RejectedChangesTest {
                         + ". Only if too many disks are permanently lost, use 'argosy raft recover' to continue with the"
                         + " surviving replicas" + System.lineSeparator();
         Run status = run("status");
-        assertThat(status.code()).isEqualTo(CliExitCodes.PARTIAL);
+        status.assertExitCode(CliExitCodes.PARTIAL);
         assertThat(status.out()).startsWith("!! no leader: " + lost);
-        Run whole = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
-        assertThat(whole.code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(whole.out()).contains("!! broker group g1 has no leader: " + lost);
+        Run whole = clusterStatus();
+        whole.assertExitCode(CliExitCodes.PARTIAL).assertOutContains("!! broker group g1 has no leader: " + lost);
         // Each command uses its whole timeout, which may expire before the diagnosis on a busy machine.
         await().untilAsserted(() -> {
             List<Run> waited = Run.inParallel(List.of(
-                    () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "-m", "a"),
-                    () -> Run.of("produce", "t", "-e", endpoints(), "--timeout", "3s", "--count", "2"),
-                    () -> Run.of(
-                            "raft",
-                            "remove",
-                            "--replica",
-                            "" + second,
-                            "-e",
-                            endpoints(),
-                            "--secret-file",
-                            secret.toString(),
-                            "--timeout",
-                            "3s")));
+                    () -> Run.of("produce t -e", endpoints(), "--timeout", "3s", "-m", "a"),
+                    () -> Run.of("produce t -e", endpoints(), "--timeout", "3s", "--count", "2"),
+                    () -> run("remove --replica " + second + " --timeout 3s")));
             for (Run unsent : waited.subList(0, 2)) {
                 assertThat(unsent.code()).as(unsent.err()).isNotZero();
-                assertThat(unsent.err()).contains("'argosy raft status'");
+                unsent.assertErrContains("'argosy raft status'");
             }
             Run leaderless = waited.get(2);
-            assertThat(leaderless.code()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            leaderless.assertExitCode(CliExitCodes.NOT_REACHABLE);
             assertThat(leaderless.err()).isEqualTo("argosy: broker group g1 has no leader: " + lost);
         });
 
-        // One with another secret hides nothing of the others, and the cause is said of that one.
+        // A replica with a wrong secret is reported with that cause, and does not hide the other replicas.
         start(second, ports.addresses(), wrong);
         await().untilAsserted(() -> {
-            Run mixed = Run.of("cluster", "status", "-e", endpoints(), "--secret-file", secret.toString());
-            assertThat(mixed.code()).as(mixed.err()).isEqualTo(CliExitCodes.PARTIAL);
+            Run mixed = clusterStatus();
+            mixed.assertExitCode(CliExitCodes.PARTIAL);
             assertThat(mixed.out())
                     .contains("!! replica g1/" + second + ": its cluster secret differs from that of the other servers")
                     .containsPattern("(?m)^g1/" + leader + " .* OK$")
@@ -374,23 +277,18 @@ final class RejectedChangesTest {
     @Test
     void lastVoterCannotBeRemoved() {
         int leader = awaitLeader();
-        runOk("remove", "--replica", "" + (leader % 3 + 1));
-        runOk("remove", "--replica", "" + ((leader + 1) % 3 + 1));
+        runOk("remove --replica " + (leader % 3 + 1));
+        runOk("remove --replica " + ((leader + 1) % 3 + 1));
 
         assertRejected(
                 "replica " + leader + " is the only voter: promote another replica first",
-                "remove",
-                "--replica",
-                "" + leader);
+                "remove --replica " + leader);
     }
 
-    /** As a command does that was told that the follower leads. */
+    /** Acts like a command whose stale route names the follower as the leader. */
     private void removeAskingAFollowerFirst(int leader, int follower) {
-        StubCommand command = new StubCommand();
-        new CommandLine(command)
-                .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs("-e", endpoints(), "--secret-file", secret.toString(), "--timeout", "60s");
-        try (AdminClient asking = command.options.admin()) {
+        try (AdminClient asking = Run.connectionOptions("--timeout 60s -e", endpoints(), "--secret-file=" + secret)
+                .admin()) {
             Group group = asking.groups().get(0);
             Group stale = new Group(group.name(), group.uuid(), group.term(), Optional.of(follower), group.replicas());
             MembershipOperations.remove(asking, stale, leader);
@@ -406,25 +304,12 @@ final class RejectedChangesTest {
                 .containsExactly(checks);
     }
 
-    /** A command that has only the options. */
-    @Command
-    private static final class StubCommand {
-        @Mixin
-        private final ClusterConnectionOptions options = new ClusterConnectionOptions();
-    }
-
     private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas) {
         start(id, replicas, secret);
     }
 
     private void start(int id, SortedMap<Integer, ReplicaAddresses> replicas, Path secret) {
-        HostPort client = requireNonNull(replicas.get(id)).client();
-        BrokerConfig config = BrokerConfig.local(
-                        id, replicas, client.withPort(0), directory.resolve("broker-" + id), secret, nameServers)
-                .withRaft(TestClusters.raftConfig(3));
-        brokers.put(id, Broker.start(config, (exitCode, cause) -> {
-            throw new AssertionError("replica " + id + " failed", cause);
-        }));
+        brokers.put(id, TestClusters.startReplica(id, replicas, directory, secret, nameServers));
     }
 
     private Broker broker(int id) {
@@ -461,29 +346,30 @@ final class RejectedChangesTest {
                 .getKey();
     }
 
-    private void assertRejected(String message, String... command) {
+    private void assertRejected(String message, String command) {
         Run run = run(command);
 
         assertThat(run.err()).isEqualTo("argosy: " + message + System.lineSeparator());
-        assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+        run.assertExitCode(CliExitCodes.REJECTED);
         assertThat(run.out()).isEmpty();
     }
 
-    private void assertUsageError(String message, String... command) {
+    private void assertUsageError(String message, String command) {
         Run run = run(command);
 
         run.assertFailed(CliExitCodes.USAGE, message);
         assertThat(run.out()).isEmpty();
     }
 
-    private void runOk(String... command) {
+    private void runOk(String command) {
         run(command).assertSucceeded();
     }
 
-    private Run run(String... command) {
-        List<String> all = new ArrayList<>(List.of("raft"));
-        all.addAll(Arrays.asList(command));
-        all.addAll(List.of("-e", endpoints(), "--secret-file", secret.toString()));
-        return Run.of(all.toArray(String[]::new));
+    private Run clusterStatus() {
+        return Run.of("cluster status -e", endpoints(), "--secret-file", secret.toString());
+    }
+
+    private Run run(String raftCommand) {
+        return Run.of("raft " + raftCommand, "-e", endpoints(), "--secret-file", secret.toString());
     }
 }

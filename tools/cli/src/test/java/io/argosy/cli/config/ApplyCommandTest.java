@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -54,26 +53,13 @@ final class ApplyCommandTest {
         return TestClusters.start(dir.resolve(name), ports -> ports.alone().withGroups(2));
     }
 
-    private static Run assertSucceeded(Run run) {
-        assertThat(run.code()).as(run.out() + run.err()).isZero();
-        return run;
-    }
-
-    private static Run assertPartial(Run run) {
-        assertThat(run.code()).as(run.out() + run.err()).isEqualTo(CliExitCodes.PARTIAL);
-        return run;
-    }
-
-    /** Runs a command whose words are separated by spaces, and requires it to succeed. */
     private Run runCli(String line) {
-        return assertSucceeded(Run.asOperator(cluster, line.split(" ", -1)));
+        return Run.asOperator(cluster, line).assertSucceeded();
     }
 
     private String[] applyArgs(String yaml, String... options) throws IOException {
         Path file = Files.writeString(dir.resolve("cluster.yaml"), yaml);
-        List<String> words = new ArrayList<>(List.of("apply", "-f", file.toString()));
-        words.addAll(List.of(options));
-        return words.toArray(String[]::new);
+        return Run.concat(Run.words("apply -f", file.toString()), options);
     }
 
     private Run apply(String yaml, String... options) throws IOException {
@@ -85,10 +71,9 @@ final class ApplyCommandTest {
     }
 
     private String[] argsAs(String user, String yaml, String... options) throws IOException {
-        List<String> words = new ArrayList<>(List.of(applyArgs(yaml, options)));
         Path secret = Files.writeString(dir.resolve("login"), SECRET);
-        words.addAll(List.of("-e", cluster.endpoints(), "--user", user, "--user-secret-file", secret.toString()));
-        return words.toArray(String[]::new);
+        return Run.concat(
+                applyArgs(yaml, options), "-e", cluster.endpoints(), "--user", user, "--user-secret-file=" + secret);
     }
 
     private JsonNode exportedValue(String pointer) throws IOException {
@@ -194,50 +179,52 @@ final class ApplyCommandTest {
                     queues: none
                 ...
                 """);
-        assertSucceeded(apply(runCli("export -o json").out(), "--check", "--prune"));
+        apply(runCli("export -o json").out(), "--check", "--prune").assertSucceeded();
 
         cluster.close();
         cluster = startCluster("second");
-        assertThat(apply(export, "--check").code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(assertSucceeded(apply(export, "--dry-run")).out())
-                .contains("+ user root: superuser true", "8 changes to apply");
-        assertThat(assertSucceeded(apply(export)).out()).contains("8 changes applied");
+        apply(export, "--check").assertExitCode(CliExitCodes.PARTIAL);
+        apply(export, "--dry-run")
+                .assertSucceeded()
+                .assertOutContains("+ user root: superuser true", "8 changes to apply");
+        apply(export).assertSucceeded().assertOutContains("8 changes applied");
         assertThat(runCli("export").out()).isEqualTo(export);
 
         String audit = runCli("audit list -o json").out();
-        assertThat(assertSucceeded(apply(export, "--prune", "--yes")).out()).isEqualToIgnoringNewLines("no changes");
+        assertThat(apply(export, "--prune", "--yes").assertSucceeded().out()).isEqualToIgnoringNewLines("no changes");
         assertThat(runCli("audit list -o json").out()).isEqualTo(audit);
     }
 
     @Test
     @LongRun
     void omittedSettingsAreUnchangedAndListedSettingsCanBeResetToDefaults() throws IOException {
-        assertSucceeded(apply("""
+        apply("""
                 groups: {mail: {attempts: 30, delays: 5s, ack-timeout: 1m, if-all-fail: go-on, keep-filters: 1h}}
                 users: {mail: {bytes-in: 9, connections: 2, permissions: [publish topic:a, publish topic:b]}}
-                """));
+                """).assertSucceeded();
         String file = """
                 groups: {mail: {attempts: 0, delays: 0s, if-all-fail: default, keep-filters: default}}
                 users: {mail: {bytes-in: none, permissions: [publish topic:b, subscribe group:mail]}}
                 """;
 
-        assertThat(assertSucceeded(apply(file)).out())
-                .contains(
+        apply(file)
+                .assertSucceeded()
+                .assertOutContains(
                         "~ user mail: bytes-in 9 -> none, permissions [grant subscribe group:mail, revoke publish topic:a]",
                         "~ group mail: attempts 30 -> default, delays [5s] -> default");
 
-        assertSucceeded(apply(file, "--check"));
+        apply(file, "--check").assertSucceeded();
         assertThat(exportedValue("/groups/mail/ack-timeout").asText()).isEqualTo("1m");
         assertThat(exportedValue("/users/mail/connections").asInt()).isEqualTo(2);
     }
 
     @Test
     void oneInvalidChangePreventsAllChanges() throws IOException {
-        assertSucceeded(
-                apply("topics: {wide: {queues: 4, groups: 2}, pair: {queues: 2, groups: 2}, two: {groups: 2}}"));
+        apply("topics: {wide: {queues: 4, groups: 2}, pair: {queues: 2, groups: 2}, two: {groups: 2}}")
+                .assertSucceeded();
         String before = runCli("export").out();
 
-        Run run = apply("""
+        apply("""
                 groups: [valid]
                 users: {valid: {}, other: {secret-from: missing.txt}}
                 topics:
@@ -248,17 +235,16 @@ final class ApplyCommandTest {
                   far: {broker-group: g9}
                   many: {groups: 3}
                   huge: {queues: 2000000}
-                """);
-
-        run.assertFailed(
-                CliExitCodes.REJECTED,
-                "cannot read missing.txt: no such file",
-                "cluster.yaml:5:3: topic wide: queues must be at least 4, not 3",
-                "topic pair: the topic is hosted on [g1, g2]",
-                "topic two: a topic of type fifo",
-                "topic far: the file asks for [g9]",
-                "topic many: the file asks for 3 broker groups",
-                "topic huge: a topic can have at most");
+                """)
+                .assertFailed(
+                        CliExitCodes.REJECTED,
+                        "cannot read missing.txt: no such file",
+                        "cluster.yaml:5:3: topic wide: queues must be at least 4, not 3",
+                        "topic pair: the topic is hosted on [g1, g2]",
+                        "topic two: a topic of type fifo",
+                        "topic far: the file asks for [g9]",
+                        "topic many: the file asks for 3 broker groups",
+                        "topic huge: a topic can have at most");
         assertThat(runCli("export").out()).isEqualTo(before);
     }
 
@@ -266,22 +252,23 @@ final class ApplyCommandTest {
     void settingsOfADeadLetterTopicApplyOnceItExists() throws IOException {
         String file = "topics: {'%DLQ%later': {retention: 30d}}";
 
-        assertThat(assertSucceeded(apply(file)).err()).contains("%DLQ%later is skipped");
+        apply(file).assertSucceeded().assertErrContains("%DLQ%later is skipped");
 
         runCli("topic create %DLQ%later");
-        assertThat(assertSucceeded(apply(file)).out()).contains("30d");
+        apply(file).assertSucceeded().assertOutContains("30d");
     }
 
     @Test
     void rerunCompletesAnApplyThatStoppedBetweenTwoChanges() throws IOException {
         Files.writeString(dir.resolve("tenant.secret"), SECRET);
-        assertSucceeded(apply("users: {tenant: {secret-from: tenant.secret, permissions: [manage topic:t-*]}}"));
-        assertSucceeded(apply("cluster: {access: on}", "--force"));
+        apply("users: {tenant: {secret-from: tenant.secret, permissions: [manage topic:t-*]}}")
+                .assertSucceeded();
+        apply("cluster: {access: on}", "--force").assertSucceeded();
         runCli("topic create t-1 --broker-group g1");
         String file = "topics: {t-1: {retention: 1h}, t-2: {broker-group: g1}, t-3: {broker-group: g1}}";
         try {
-            assertThat(applyAs("tenant", "topics: [t-1, foreign]").err())
-                    .contains("nothing was changed", "lacks the permission 'manage topic:foreign'");
+            applyAs("tenant", "topics: [t-1, foreign]")
+                    .assertErrContains("nothing was changed", "lacks the permission 'manage topic:foreign'");
 
             Run stopped = Run.interleaved(
                     "retention period of topic t-1",
@@ -292,8 +279,8 @@ final class ApplyCommandTest {
             assertThat(stopped.json().findValuesAsText("applied")).containsExactly("true", "false", "false");
 
             runCli("user alter tenant --topics none");
-            assertThat(assertSucceeded(applyAs("tenant", file)).out()).contains("2 changes applied");
-            assertSucceeded(applyAs("tenant", file, "--check"));
+            applyAs("tenant", file).assertSucceeded().assertOutContains("2 changes applied");
+            applyAs("tenant", file, "--check").assertSucceeded();
         } finally {
             runCli("cluster access off");
         }
@@ -305,10 +292,12 @@ final class ApplyCommandTest {
         runCli("topic create half --queues 3 --broker-group g2");
         String file = "topics: {half: {queues: 7, broker-group: [g2, g1], permission: write}}";
 
-        assertThat(assertSucceeded(apply(file)).out())
-                .contains("~ topic half: queues 3 -> 7, broker-group [g2] -> [g1, g2], permission read-write -> write");
+        apply(file)
+                .assertSucceeded()
+                .assertOutContains(
+                        "~ topic half: queues 3 -> 7, broker-group [g2] -> [g1, g2], permission read-write -> write");
 
-        assertSucceeded(apply(file, "--check"));
+        apply(file, "--check").assertSucceeded();
     }
 
     @Test
@@ -316,19 +305,18 @@ final class ApplyCommandTest {
         Path secret = Files.write(dir.resolve("ops.secret"), (SECRET + "\r\n").getBytes(UTF_16));
         String file = "users: {ops: {superuser: true, secret-from: ops.secret}}";
 
-        assertThat(assertSucceeded(apply("users: [ops]")).err()).contains("argosy user secret ops");
-        assertThat(Run.asOperator(cluster, "user", "secret", "ops", "--end").err())
-                .contains("has no secret");
-        assertThat(assertSucceeded(apply(file)).toString()).doesNotContain(SECRET);
+        apply("users: [ops]").assertSucceeded().assertErrContains("argosy user secret ops");
+        Run.asOperator(cluster, "user secret ops --end").assertErrContains("has no secret");
+        assertThat(apply(file).assertSucceeded().toString()).doesNotContain(SECRET);
         Files.writeString(secret, "another secret of enough length");
-        assertThat(assertSucceeded(apply(file)).err()).contains("keeps a secret that differs");
+        apply(file).assertSucceeded().assertErrContains("keeps a secret that differs");
         Files.delete(secret);
 
-        assertThat(assertSucceeded(applyAs("ops", file)).out()).startsWith("no changes");
-        assertThat(applyAs("ops", "users: {ops: {superuser: false}}").err()).contains("runs as that user");
-        assertThat(assertPartial(applyAs("ops", "{users: {}}", "--prune", "--dry-run"))
-                        .err())
-                .contains("--prune keeps user ops");
+        assertThat(applyAs("ops", file).assertSucceeded().out()).startsWith("no changes");
+        applyAs("ops", "users: {ops: {superuser: false}}").assertErrContains("runs as that user");
+        applyAs("ops", "{users: {}}", "--prune", "--dry-run")
+                .assertExitCode(CliExitCodes.PARTIAL)
+                .assertErrContains("--prune keeps user ops");
     }
 
     @Test
@@ -343,29 +331,30 @@ final class ApplyCommandTest {
     void pruneKeepsATopicThatIsMissingFromAClientsTruncatedTopicList() throws IOException {
         List<String> topics =
                 IntStream.rangeClosed(10, 30).mapToObj(n -> "many-" + n).toList();
-        assertSucceeded(apply("topics: " + topics));
+        apply("topics: " + topics).assertSucceeded();
         try (ArgosyClient client = TestClusters.client(cluster.endpoints())) {
             var builder = client.simpleConsumer("many").awaitDuration(Duration.ofMillis(10));
             topics.forEach(builder::subscribe);
             try (SimpleConsumer consumer = builder.build()) {
                 await().untilAsserted(() -> {
                     assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
-                    assertThat(runCli("client list -o json").out()).contains("many-29");
+                    runCli("client list -o json").assertOutContains("many-29");
                 });
 
-                Run run = assertPartial(apply("{topics: {}}", "--prune", "--dry-run"));
+                Run run = apply("{topics: {}}", "--prune", "--dry-run").assertExitCode(CliExitCodes.PARTIAL);
 
                 assertThat(run.out()).doesNotContain("- topic many-");
-                assertThat(run.err()).contains("keeps topic many-30", "argosy topic delete many-30");
+                run.assertErrContains("keeps topic many-30", "argosy topic delete many-30");
             }
         }
     }
 
     @Test
     void singleApplyMovesReservedSpaceBetweenTopics() throws IOException {
-        assertSucceeded(apply("namespaces: {bank: {reserve: 4MiB}}\ntopics: {bank%z: {reserve: 4MiB}}"));
+        apply("namespaces: {bank: {reserve: 4MiB}}\ntopics: {bank%z: {reserve: 4MiB}}")
+                .assertSucceeded();
 
-        assertSucceeded(apply("topics: {bank%a: {reserve: 4MiB}, bank%z: {reserve: none}}"));
+        apply("topics: {bank%a: {reserve: 4MiB}, bank%z: {reserve: none}}").assertSucceeded();
 
         assertThat(exportedValue("/topics/bank%a/reserve").asText()).isEqualTo("4MiB");
         assertThat(exportedValue("/topics/bank%z/reserve").asText()).isEqualTo("none");
@@ -377,31 +366,30 @@ final class ApplyCommandTest {
         runCli("topic create mill%local --broker-group g2 --reserve 3MiB");
         runCli("topic create mill%wide --groups 2");
 
-        Run rejected = Run.asOperator(cluster, "topic", "alter", "mill%wide", "--reserve", "2MiB");
-
-        assertThat(rejected.err()).contains("which leaves 1MiB");
+        Run.asOperator(cluster, "topic alter mill%wide --reserve 2MiB").assertErrContains("which leaves 1MiB");
         assertThat(exportedValue("/topics/mill%wide/reserve").asText()).isEqualTo("none");
     }
 
     @Test
     @Order(Integer.MAX_VALUE)
     void pruneRemovesOnlyUnlistedAndUnusedResourcesOfListedSectionsAndCanBeUndone() throws IOException {
-        assertSucceeded(
-                apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]"));
+        apply("topics: [keep, busy, old]\ngroups: [reader, idle]\nusers: [former]\nnamespaces: [gone]")
+                .assertSucceeded();
         runCli("topic create %DLQ%idle");
         String file = "topics: [keep]\ngroups: {}\n...\n";
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 SimpleConsumer consumer = simpleConsumer(client, "reader", "busy", Duration.ofMillis(10))) {
             await().untilAsserted(() -> {
                 assertThat(consumer.receive(1, Duration.ofSeconds(30))).isEmpty();
-                assertThat(runCli("client list -o json").out()).contains("reader", "busy");
+                runCli("client list -o json").assertOutContains("reader", "busy");
             });
             String before = runCli("export").out();
-            assertThat(assertSucceeded(apply(file)).out()).contains("no changes", "unlisted resources left unchanged");
-            assertThat(apply(file, "--prune").err()).contains("add --yes");
-            assertThat(apply("topics: [keep]\n", "--prune", "--yes").err()).contains("may be truncated");
-            assertThat(assertPartial(apply(file, "--prune", "--dry-run")).out())
-                    .contains("- topic old", "- group idle");
+            apply(file).assertSucceeded().assertOutContains("no changes", "unlisted resources left unchanged");
+            apply(file, "--prune").assertErrContains("add --yes");
+            apply("topics: [keep]\n", "--prune", "--yes").assertErrContains("may be truncated");
+            apply(file, "--prune", "--dry-run")
+                    .assertExitCode(CliExitCodes.PARTIAL)
+                    .assertOutContains("- topic old", "- group idle");
             assertThat(runCli("export").out()).isEqualTo(before);
 
             apply(file, "--prune", "--yes")
@@ -414,7 +402,7 @@ final class ApplyCommandTest {
         runCli("topic undelete old");
         runCli("group undelete idle");
 
-        assertSucceeded(apply("users: [root]\nnamespaces: {}\n...\n", "--prune", "--yes"));
+        apply("users: [root]\nnamespaces: {}\n...\n", "--prune", "--yes").assertSucceeded();
         assertThat(exportedValue("/users/former/disabled").asBoolean()).isTrue();
         assertThat(exportedValue("/namespaces").toString()).isEqualTo("{}");
     }

@@ -7,33 +7,22 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.admin.health.HealthIssueKind;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
-import io.argosy.cli.TestClusters;
-import io.argosy.cli.connection.ClusterConnectionOptions;
-import io.argosy.embedded.DevCluster;
-import io.argosy.embedded.DevPorts;
 import io.argosy.server.remoting.RemotingSocket;
 import io.argosy.server.remoting.RemotingSocket.Received;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** Setup mistakes of remoting clients against a running cluster: what the clients get, and what operators see. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class RemotingSetupTest {
+final class RemotingSetupTest extends ClusterPerClass {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
@@ -51,19 +40,13 @@ final class RemotingSetupTest {
     private static final int RUNNING_INFO_CODE = 307;
     private static final int SUBSCRIPTION_NOT_LATEST = 25;
 
-    @TempDir
-    private static Path directory;
-
     private final List<RemotingSocket> sockets = new ArrayList<>();
-    private DevCluster cluster;
     private String address;
     private String operatorSecret;
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
-        operatorSecret =
-                run("user", "create", "operator", "--superuser", "-o", "json").text("secret");
+        operatorSecret = run("user create operator --superuser -o json").text("secret");
         try (RemotingSocket nameServer = new RemotingSocket(cluster.endpoints().split("[;,]", -1)[0])) {
             Received route = await().atMost(TIMEOUT)
                     .until(
@@ -87,15 +70,6 @@ final class RemotingSetupTest {
             socket.close();
         }
         sockets.clear();
-    }
-
-    @AfterAll
-    void stop() {
-        cluster.close();
-    }
-
-    private Run run(String... args) {
-        return Run.asOperator(cluster, args);
     }
 
     private RemotingSocket connect() throws IOException {
@@ -165,10 +139,10 @@ final class RemotingSetupTest {
     }
 
     private void assertDiagnosis(String group, String code, int exitCode, String... words) throws IOException {
-        assertThat(run("group", "describe", group).out()).contains(words);
-        Run explained = run("group", "explain", group, "--for=1ms", "-o", "json");
+        run("group describe", group).assertOutContains(words);
+        Run explained = run("group explain", group, "--for=1ms", "-o", "json");
         assertThat(explained.json().findValuesAsText("code")).contains(code);
-        assertThat(explained.code()).isEqualTo(exitCode);
+        explained.assertExitCode(exitCode);
     }
 
     @Test
@@ -185,8 +159,7 @@ final class RemotingSetupTest {
         assertThat(assertSucceeded(bills.call(QUERY_OFFSET_CODE, queue("disjoint", "events"), ""))
                         .field("offset"))
                 .isEqualTo("2");
-        assertThat(run("group", "describe", "disjoint", "-o", "json").number("lag"))
-                .isEqualTo(1);
+        assertThat(run("group describe disjoint -o json").number("lag")).isEqualTo(1);
         assertDiagnosis("disjoint", "DISJOINT_SUBSCRIPTIONS", CliExitCodes.OK, "events (tags bill)", "(tags parcel)");
     }
 
@@ -217,12 +190,12 @@ final class RemotingSetupTest {
         send(client, topic, "", "due");
 
         assertDiagnosis("failing", "PENDING_RETRIES", CliExitCodes.OK, "remoting consumers: 3, due now: 2");
-        assertThat(run("group", "list").out()).contains("RETRIES");
-        assertThat(run("timer", "list", topic, "-o", "json").out()).contains("order-7");
+        run("group list").assertOutContains("RETRIES");
+        run("timer list", topic, "-o", "json").assertOutContains("order-7");
 
         assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("failing", topic, "commitOffset", "1"), ""));
 
-        assertThat(run("group", "explain", "failing", "--for=1ms").out())
+        assertThat(run("group explain failing --for=1ms").out())
                 .contains("2 messages failed", "(1 due now)")
                 .doesNotContain("group forget");
     }
@@ -230,11 +203,11 @@ final class RemotingSetupTest {
     /** A Java client commits its old offset for 10 s after a reset. It then commits the new one, and reads it back. */
     @Test
     void backwardSeekOverridesTheStaleCommitOfARunningConsumer() throws Exception {
-        run("group", "create", "replaying").assertSucceeded();
-        run("group", "seek", "replaying", "events", "--to-offset", "2").assertSucceeded();
+        runOk("group create replaying");
+        runOk("group seek replaying events --to-offset 2");
         RemotingSocket client =
                 consumer("a", "replaying", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"));
-        run("group", "seek", "replaying", "events", "--to-offset", "1").assertSucceeded();
+        runOk("group seek replaying events --to-offset 1");
 
         assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("replaying", "events", "commitOffset", "2"), ""));
         assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("replaying", "events", "commitOffset", "1"), ""));
@@ -246,8 +219,7 @@ final class RemotingSetupTest {
 
     @Test
     void errorForAFilterWithALineBreakIsPrintedOnOneLine() {
-        assertThat(run("group", "drop-filter", "any", "events", "a\nb", "--yes").err())
-                .contains("the filter a\\nb");
+        run("group drop-filter any events", "a\nb", "--yes").assertErrContains("the filter a\\nb");
     }
 
     @Test
@@ -308,7 +280,7 @@ final class RemotingSetupTest {
         assertThat(createTopic(producer, "own", 4).remark()).contains("already exists with 2 queues", "topic alter");
         assertThat(createTopic(producer, "large", 65).remark()).contains("1 to 64 queues", "topic create");
         assertThat(createTopic(producer, "%DLQ%g", 1).code()).isNotZero();
-        assertThat(run("topic", "list").out()).doesNotContain("large", "%DLQ%g");
+        assertThat(run("topic list").out()).doesNotContain("large", "%DLQ%g");
     }
 
     @Test
@@ -319,7 +291,7 @@ final class RemotingSetupTest {
         consumer("a", "cpp-caches", cpp, tags("events", "red"));
 
         for (String group : List.of("java-caches", "cpp-caches")) {
-            assertThat(run("group", "describe", group).out()).contains("broadcasting consumers");
+            run("group describe", group).assertOutContains("broadcasting consumers");
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(callAsOperator(CONSUMER_CONNECTION_CODE, group)
                                     .text())
@@ -345,7 +317,7 @@ final class RemotingSetupTest {
 
     @Test
     void explainHelpListsExactlyTheIssuesThatCauseExitCodeFive() {
-        String help = Run.of("group", "explain", "--help").out();
+        String help = Run.of("group explain --help").out();
 
         for (HealthIssueKind kind : HealthIssueKind.values()) {
             if (kind.page() == HealthIssueKind.ConsolePage.GROUPS || kind == HealthIssueKind.TOPIC_FULL) {
@@ -358,33 +330,23 @@ final class RemotingSetupTest {
 
     @Test
     void describeNamesTheRetrySettingsThatRemotingConsumersIgnore() throws IOException {
-        run("group", "create", "ignoring");
-        assertThat(run("group", "describe", "ignoring").out())
-                .contains("17 attempts")
-                .doesNotContain("do not apply");
+        run("group create ignoring");
+        assertThat(run("group describe ignoring").out()).contains("17 attempts").doesNotContain("do not apply");
 
         consumer("a", "ignoring", "", tags("events", "*"));
-        assertThat(run("group", "describe", "ignoring").out())
-                .contains("do not apply to remoting consumers: the default attempts", "the default delays");
-        assertThat(run("group", "describe", "ignoring", "-o", "json").out()).doesNotContain("do not apply");
+        run("group describe ignoring")
+                .assertOutContains("do not apply to remoting consumers: the default attempts", "the default delays");
+        assertThat(run("group describe ignoring -o json").out()).doesNotContain("do not apply");
 
-        run("group", "alter", "ignoring", "--attempts=3", "--delays=1m");
-        assertThat(run("group", "describe", "ignoring").out())
-                .contains(
+        run("group alter ignoring --attempts=3 --delays=1m");
+        run("group describe ignoring")
+                .assertOutContains(
                         "do not apply to remoting consumers: waiting if everything fails, and the acknowledgement timeout");
-    }
-
-    @Command(name = "outer")
-    private static final class Outer {
-        @Mixin
-        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
     }
 
     @Test
     void nestedCommandsOfExplainAndTheConsoleInheritTheTimeout() {
-        Outer outer = new Outer();
-        new CommandLine(outer).parseArgs("-e", cluster.endpoints(), "--timeout", "60s");
-
-        assertThat(outer.connection.config().nonInteractive().timeout()).hasSeconds(60);
+        var connection = Run.connectionOptions("--timeout 60s -e", cluster.endpoints());
+        assertThat(connection.config().nonInteractive().timeout()).hasSeconds(60);
     }
 }

@@ -1,6 +1,7 @@
 package io.argosy.cli.groups;
 
 import static io.argosy.cli.TestClusters.pushConsumer;
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,11 +10,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CliExitCodes;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.UnhealthyCluster;
-import io.argosy.cli.connection.ClusterConnectionOptions;
-import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ClusterDescription;
 import io.argosy.client.ConsumeResult;
@@ -30,61 +30,23 @@ import io.argosy.proto.v1.GaugeValue;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
-/** Commands that change what a group stores, against a real cluster in this process. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class SettingsCommandsTest {
+/** Runs the commands that change topics and consumer groups against three replicas. */
+final class SettingsCommandsTest extends ClusterPerClass {
 
-    @TempDir
-    private static Path directory;
-
-    private DevCluster cluster;
-    private ArgosyClient client;
-
-    @BeforeAll
-    void start() {
-        cluster = TestClusters.start(directory);
-        client = TestClusters.client(cluster.endpoints());
-    }
-
-    @AfterAll
-    void stop() {
-        client.close();
-        cluster.close();
-    }
-
-    private Run run(String... args) {
-        return Run.asOperator(cluster, args);
-    }
-
-    private StubCommand connectedCommand() {
-        StubCommand command = new StubCommand();
-        new CommandLine(command)
-                .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs("-e", cluster.endpoints(), "--secret-file=" + cluster.secretFile());
-        return command;
-    }
-
-    private JsonNode features() throws IOException {
-        return run("raft", "features", "-o", "json").json();
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.start(directory);
     }
 
     @Test
     void featuresAreShownWithTheLevelOfEachReplica() throws IOException {
-        JsonNode features = features();
+        JsonNode features = run("raft features -o json").json();
 
         assertThat(features.get("replicas"))
                 .hasSize(3)
@@ -92,74 +54,69 @@ final class SettingsCommandsTest {
                         replica -> assertThat(replica.get("problem").asText()).isEmpty());
         assertThat(features.get("features").get(0).get("name").asText()).isEqualTo("settings");
         assertThat(features.get("features").get(0).get("on").asBoolean()).isTrue();
-        assertThat(run("raft", "features").out())
-                .contains("group g1 is at feature level " + Feature.LEVEL_SUPPORTED, "settings", "on");
+        run("raft features")
+                .assertOutContains("group g1 is at feature level " + Feature.LEVEL_SUPPORTED, "settings", "on");
     }
 
     @Test
     void topicsAreCreatedWithSettingsAndAltered() throws IOException {
-        assertThat(run("topic", "create", "bills", "--when-full", "refuse", "-o", "json")
-                        .text("whenFull"))
+        assertThat(run("topic create bills --when-full refuse -o json").text("whenFull"))
                 .isEqualTo("refuse");
 
-        run("topic", "alter", "bills", "--retention", "2h").assertSucceeded();
-        JsonNode bills = run("topic", "describe", "bills", "-o", "json").json();
+        runOk("topic alter bills --retention 2h");
+        JsonNode bills = run("topic describe bills -o json").json();
         assertThat(bills.get("retentionMillis").asLong()).isEqualTo(7_200_000);
         assertThat(bills.get("whenFull").asText()).isEqualTo("refuse");
 
-        assertThat(run("topic", "alter", "bills", "--when-full", "delete-oldest")
-                        .out())
-                .contains("delete-oldest");
-        assertThat(run("topic", "alter", "bills").err()).contains("nothing to change");
-        assertThat(run("topic", "alter", "nosuch", "--retention", "2h").err()).contains("there is no topic nosuch");
-        assertThat(run("topic", "alter", "bills", "--when-full", "burst").err())
-                .contains("is not a valid value; use delete-oldest or refuse");
+        run("topic alter bills --when-full delete-oldest").assertOutContains("delete-oldest");
+        run("topic alter bills").assertErrContains("nothing to change");
+        run("topic alter nosuch --retention 2h").assertErrContains("there is no topic nosuch");
+        run("topic alter bills --when-full burst")
+                .assertErrContains("is not a valid value; use delete-oldest or refuse");
     }
 
     @Test
     void messagesThatAlwaysFailAreShownWithTheReason() throws IOException {
-        assertThat(run("group", "create", "strict", "--attempts", "1", "--delays", "1s,10s", "--from", "earliest")
-                        .out())
-                .contains("1 attempts, delays 1s,10s, new topics from earliest");
-        assertThat(run("group", "create", "strict").err()).contains("consumer group strict already exists");
-        assertThat(run("group", "alter", "strict").err()).contains("nothing to change");
-        assertThat(run("group", "alter", "nosuch", "--attempts", "3").err())
-                .contains("there is no consumer group nosuch");
+        run("group create strict --attempts 1 --delays 1s,10s --from earliest")
+                .assertOutContains("1 attempts, delays 1s,10s, new topics from earliest");
+        run("group create strict").assertErrContains("consumer group strict already exists");
+        run("group alter strict").assertErrContains("nothing to change");
+        run("group alter nosuch --attempts 3").assertErrContains("there is no consumer group nosuch");
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("jobs", "a \u001b[31mjob".getBytes(StandardCharsets.UTF_8)));
         }
         try (PushConsumer consumer = pushConsumer(client, "strict", "jobs", message -> ConsumeResult.FAILURE)) {
-            await().until(() -> run("dlq", "list").out().contains("strict"));
+            await().until(() -> run("dlq list").out().contains("strict"));
             // The dead-letter topic is listed before its first message is stored.
             await().untilAsserted(() -> assertThat(deadLettersOf("strict")).startsWith("1 stored"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
 
-        JsonNode deadLetters = run("dlq", "show", "strict", "-o", "json").json().get("items");
+        JsonNode deadLetters = run("dlq show strict -o json").items();
         assertThat(deadLetters).hasSize(1);
         assertThat(deadLetters.get(0).get("properties").get("DLQ_REASON").asText())
                 .isEqualTo("refused by its consumer");
         String id = deadLetters.get(0).get("messageId").asText();
-        assertThat(run("dlq", "show", "strict", id).out()).contains(id, "refused by its consumer", "a \\u001b[31mjob");
-        assertThat(run("dlq", "show", "strict", "other").code()).isEqualTo(CliExitCodes.REJECTED);
-        run("dlq", "show", "nobody").assertSucceeded();
-        assertThat(run("group", "describe", "strict").out()).contains("1 attempts", "lag 0");
+        run("dlq show strict", id).assertOutContains(id, "refused by its consumer", "a \\u001b[31mjob");
+        run("dlq show strict other").assertExitCode(CliExitCodes.REJECTED);
+        runOk("dlq show nobody");
+        run("group describe strict").assertOutContains("1 attempts", "lag 0");
 
         assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 1 wait, 0 again");
-        run("dlq", "redrive", "strict").assertSucceeded();
+        runOk("dlq redrive strict");
         assertThat(deadLettersOf("strict")).isEqualTo("1 stored, 0 wait, 0 again");
-        assertThat(run("dlq", "list", "--waiting").out()).doesNotContain("strict");
+        assertThat(run("dlq list --waiting").out()).doesNotContain("strict");
         try (PushConsumer consumer = pushConsumer(client, "strict", "jobs", message -> ConsumeResult.FAILURE)) {
             await().untilAsserted(() -> assertThat(deadLettersOf("strict")).isEqualTo("2 stored, 1 wait, 1 again"));
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
-        assertThat(run("cluster", "status").out())
-                .contains(
+        run("cluster status")
+                .assertOutContains(
                         "note: consumer group strict: 1 dead-letter message is pending. 1 failed again after a redrive.");
     }
 
     private String deadLettersOf(String group) throws IOException {
-        JsonNode row = run("dlq", "list", group, "-o", "json").json().at("/items/0");
+        JsonNode row = run("dlq list", group, "-o", "json").json().at("/items/0");
         return row.get("letters") + " stored, " + row.get("waiting") + " wait, " + row.get("failedAgain") + " again";
     }
 
@@ -167,40 +124,36 @@ final class SettingsCommandsTest {
     void abandonedTopicIsReportedAndItsOffsetsCanBeDeleted() throws IOException {
         try (Producer producer = client.producer().build()) {
             for (String topic : List.of("stays", "left")) {
-                run("topic", "create", topic, "--queues", "1");
+                run("topic create", topic, "--queues", "1");
                 producer.send(Message.of(topic, new byte[] {1}));
-                run("consume", topic, "--group", "shop", "--count", "1").assertSucceeded();
+                runOk("consume", topic, "--group", "shop", "--count", "1");
             }
             producer.send(Message.of("left", new byte[] {2}));
             producer.send(Message.of("stays", new byte[] {2}));
         }
-        try (SimpleConsumer consumer =
-                client.simpleConsumer("shop").subscribe("stays").build()) {
+        try (SimpleConsumer consumer = simpleConsumer(client, "shop", "stays")) {
             consumer.ack(receive(consumer));
-            await().untilAsserted(() -> assertThat(
-                            run("group", "explain", "shop", "--for", "1ms").out())
-                    .contains("No consumer subscribes to left any longer", "argosy group forget shop left"));
+            await().untilAsserted(() -> run("group explain shop --for 1ms")
+                    .assertOutContains("No consumer subscribes to left any longer", "argosy group forget shop left"));
 
-            assertThat(run("group", "forget", "shop", "left").code()).isEqualTo(CliExitCodes.USAGE);
-            assertThat(run("group", "forget", "shop", "stays", "--yes").err()).contains("is still reading topic stays");
-            run("group", "forget", "shop", "left", "--yes").assertSucceeded();
-            assertThat(run("group", "forget", "shop", "left", "--yes").err()).contains("has not consumed from");
+            run("group forget shop left").assertExitCode(CliExitCodes.USAGE);
+            run("group forget shop stays --yes").assertErrContains("is still reading topic stays");
+            runOk("group forget shop left --yes");
+            run("group forget shop left --yes").assertErrContains("has not consumed from");
 
-            JsonNode group = run("group", "describe", "shop", "-o", "json").json();
+            JsonNode group = run("group describe shop -o json").json();
             assertThat(group.get("queues").findValuesAsText("topic")).containsExactly("stays");
             assertThat(group.at("/queues/0/baseOffset").asInt()).isEqualTo(2);
         }
-        try (SimpleConsumer back =
-                client.simpleConsumer("shop").subscribe("left").build()) {
+        try (SimpleConsumer back = simpleConsumer(client, "shop", "left")) {
             assertThat(receive(back).body()).as("as in a new topic").containsExactly(1);
         }
     }
 
-    /** A gauge that is renamed would end its trouble without a word. */
+    /** Renaming a gauge would silently disable its health check. */
     @Test
     void replicasReportTheGaugesThatHealthChecksUse() {
-        StubCommand asking = connectedCommand();
-        try (AdminClient admin = asking.options.admin(TestClusters.TIMEOUT)) {
+        try (AdminClient admin = adminClient()) {
             List<GaugeValue> gauges = admin.describe(admin.groups().get(0)).getGaugesList();
 
             assertThat(gauges).extracting(GaugeValue::getName).hasSameElementsAs(UnhealthyCluster.GAUGES);
@@ -214,162 +167,125 @@ final class SettingsCommandsTest {
 
     @Test
     void groupSeeksBackAndForwardWhileItsConsumerRuns() throws IOException {
-        run("topic", "create", "walks", "--queues", "1");
+        run("topic create walks --queues 1");
         try (Producer producer = client.producer().build();
-                SimpleConsumer consumer =
-                        client.simpleConsumer("walkers").subscribe("walks").build()) {
+                SimpleConsumer consumer = simpleConsumer(client, "walkers", "walks")) {
             for (int i = 0; i < 10; i++) {
                 producer.send(Message.of("walks", new byte[] {(byte) i}));
             }
             ReceivedMessage first = receive(consumer);
             assertThat(first.body()).containsExactly(0);
 
-            JsonNode trial = run("group", "seek", "walkers", "walks", "--to-offset", "7", "--dry-run", "-o", "json")
+            JsonNode trial = run("group seek walkers walks --to-offset 7 --dry-run -o json")
                     .json();
             assertThat(trial.get("skipped").asInt()).isEqualTo(7);
-            run("group", "seek", "walkers", "walks", "--to-offset", "7").assertSucceeded();
+            runOk("group seek walkers walks --to-offset 7");
             assertThatThrownBy(() -> consumer.ack(first)).isInstanceOf(ArgosyException.class);
             ReceivedMessage later = receive(consumer);
             assertThat(later.body()).containsExactly(7);
             consumer.ack(later);
 
-            assertThat(run("group", "seek", "walkers", "walks", "--to-earliest").out())
-                    .contains("done: consumer group walkers receives 8 messages of walks again");
+            run("group seek walkers walks --to-earliest")
+                    .assertOutContains("done: consumer group walkers receives 8 messages of walks again");
             assertThat(receive(consumer).body()).containsExactly(0);
-            assertThat(run("group", "skip", "walkers", "walks", "--older-than", "1h")
-                            .out())
-                    .contains("skips 0 unread");
-            assertThat(run("group", "skip", "walkers", "walks", "--older-than", "0s")
-                            .out())
-                    .contains("skips 10 unread");
+            run("group skip walkers walks --older-than 1h").assertOutContains("skips 0 unread");
+            run("group skip walkers walks --older-than 0s").assertOutContains("skips 10 unread");
         }
-        assertThat(run("group", "seek", "walkers", "walks").code()).isEqualTo(CliExitCodes.USAGE);
-        assertThat(run("group", "seek", "walkers", "nosuch", "--to-latest").err())
-                .contains("there is no topic nosuch");
+        run("group seek walkers walks").assertExitCode(CliExitCodes.USAGE);
+        run("group seek walkers nosuch --to-latest").assertErrContains("there is no topic nosuch");
     }
 
-    @Command
-    private static final class StubCommand {
-        @Mixin
-        private final ClusterConnectionOptions options = new ClusterConnectionOptions();
-    }
-
-    /** Tools ask the leader first, but it may be another one by then. */
+    /** Tools send to the leader first, but leadership may have moved by then. */
     @Test
     void followerForwardsLeaderOnlyRequests() {
-        StubCommand asking = connectedCommand();
-        try (AdminClient admin = asking.options.admin(TestClusters.TIMEOUT)) {
+        try (AdminClient admin = adminClient()) {
             ClusterDescription.Group group = admin.groups().get(0);
             for (ClusterDescription.Replica replica : group.replicas()) {
                 String name = "passed-on-" + replica.replicaId();
-                admin.requestAt(
-                        replica.adminAddress(),
-                        stub -> stub.configureGroup(ConfigureGroupRequest.newBuilder()
-                                .setName(name)
-                                .setCreate(true)
-                                .build()));
-                admin.requestAt(
-                        replica.adminAddress(),
-                        stub -> stub.deleteGroup(
-                                DeleteGroupRequest.newBuilder().setName(name).build()));
-                assertThat(run("group", "describe", name).err()).contains("there is no consumer group " + name);
+                var create = ConfigureGroupRequest.newBuilder().setName(name).setCreate(true);
+                var delete = DeleteGroupRequest.newBuilder().setName(name);
+                admin.requestAt(replica.adminAddress(), stub -> stub.configureGroup(create.build()));
+                admin.requestAt(replica.adminAddress(), stub -> stub.deleteGroup(delete.build()));
+                run("group describe", name).assertErrContains("there is no consumer group " + name);
             }
         }
     }
 
     @Test
     void groupPauseIsShownUntilItEnds() {
-        run("group", "create", "lazy").assertSucceeded();
-        assertThat(run("group", "pause", "lazy", "--for", "10m", "--reason", "bad release")
-                        .out())
-                .contains("paused until", "bad release");
-        assertThat(run("group", "describe", "lazy").out()).contains("paused until", "bad release");
-        assertThat(run("group", "list").out()).containsPattern("(?m)^lazy .*Z  bad release$");
-        assertThat(run("group", "resume", "lazy").out()).doesNotContain("paused");
-        assertThat(run("group", "list").out()).doesNotContain("bad release");
+        runOk("group create lazy");
+        run("group pause lazy --for 10m --reason", "bad release").assertOutContains("paused until", "bad release");
+        run("group describe lazy").assertOutContains("paused until", "bad release");
+        assertThat(run("group list").out()).containsPattern("(?m)^lazy .*Z  bad release$");
+        assertThat(run("group resume lazy").out()).doesNotContain("paused");
+        assertThat(run("group list").out()).doesNotContain("bad release");
     }
 
     @Test
     void controlCharactersAreEscapedInDescriptionsAndErrors() {
-        run("group", "create", "escaped").assertSucceeded();
-        Run paused = run("group", "pause", "escaped", "--for", "10m", "--reason", "a\033[2J\nb");
-        Run described = run("group", "describe", "escaped");
-        run("group", "resume", "escaped").assertSucceeded();
+        runOk("group create escaped");
+        Run paused = run("group pause escaped --for 10m --reason", "a\033[2J\nb");
+        Run described = run("group describe escaped");
+        runOk("group resume escaped");
 
         assertThat(List.of(paused.out(), described.out()))
                 .allSatisfy(text -> assertThat(text).contains("[2J\\nb").doesNotContain("\033"));
-        assertThat(run("group", "describe", "a\033[2J").err()).contains("[2J").doesNotContain("\033");
+        assertThat(run("group describe", "a\033[2J").err()).contains("[2J").doesNotContain("\033");
     }
 
     @Test
     void consumeDistinguishesAPausedGroupFromAnEmptyTopic() {
-        run("produce", "held", "-m", "waits").assertSucceeded();
-        run("group", "create", "keepers").assertSucceeded();
-        run("group", "pause", "keepers", "--for", "10m", "--reason", "bad release")
-                .assertSucceeded();
+        runOk("produce held -m waits");
+        runOk("group create keepers");
+        runOk("group pause keepers --for 10m --reason", "bad release");
 
         // The command omits the notice if the broker takes more than two seconds to report the pause.
         Run paused = await().until(
-                        () -> run("consume", "held", "--group", "keepers", "--until-end"),
-                        run -> run.code() != CliExitCodes.OK);
-        run("group", "resume", "keepers").assertSucceeded();
-        Run resumed = run("consume", "held", "--group", "keepers", "--until-end");
+                        () -> run("consume held --group keepers --until-end"), run -> run.code() != CliExitCodes.OK);
+        runOk("group resume keepers");
+        Run resumed = run("consume held --group keepers --until-end");
 
-        assertThat(paused.code()).isEqualTo(CliExitCodes.PARTIAL);
+        paused.assertExitCode(CliExitCodes.PARTIAL);
         assertThat(paused.out()).isEmpty();
         assertThat(paused.err()).containsPattern("keepers is paused until [-0-9 ]*\\d\\d:\\d\\d: bad release");
-        assertThat(resumed.code()).as(resumed.err()).isZero();
-        assertThat(resumed.out()).contains("waits");
+        resumed.assertSucceeded().assertOutContains("waits");
     }
 
     @Test
     void groupBacksOffByDefaultUnlessAttemptsAreConfigured() throws IOException {
-        assertThat(run("group", "create", "patient").out()).contains("waits if everything fails");
-        assertThat(run("group", "alter", "patient", "--attempts", "3").out())
-                .contains("keeps retrying if everything fails");
-        assertThat(run("group", "alter", "patient", "--if-all-fail", "wait").out())
-                .contains("waits if");
-        assertThat(run("group", "describe", "patient", "-o", "json").text("ifAllFail"))
-                .isEqualTo("wait");
-        assertThat(run("group", "alter", "patient", "--if-all-fail", "default").out())
-                .contains("keeps retrying if");
-        assertThat(run("group", "alter", "patient", "--attempts", "0", "--if-all-fail", "go-on")
-                        .out())
-                .contains("keeps retrying if");
-        assertThat(run("group", "alter", "patient", "--if-all-fail", "stop").err())
-                .contains("wait, continue or default");
+        run("group create patient").assertOutContains("waits if everything fails");
+        run("group alter patient --attempts 3").assertOutContains("keeps retrying if everything fails");
+        run("group alter patient --if-all-fail wait").assertOutContains("waits if");
+        assertThat(run("group describe patient -o json").text("ifAllFail")).isEqualTo("wait");
+        run("group alter patient --if-all-fail default").assertOutContains("keeps retrying if");
+        run("group alter patient --attempts 0 --if-all-fail go-on").assertOutContains("keeps retrying if");
+        run("group alter patient --if-all-fail stop").assertErrContains("wait, continue or default");
     }
 
     @Test
     void acknowledgementTimeoutIsSetAndShown() throws IOException {
-        assertThat(run("group", "create", "timely").out()).contains("acknowledgement timeout 15m (3h for FIFO topics)");
-        assertThat(run("group", "alter", "timely", "--ack-timeout", "5m").out())
+        run("group create timely").assertOutContains("acknowledgement timeout 15m (3h for FIFO topics)");
+        assertThat(run("group alter timely --ack-timeout 5m").out())
                 .contains("acknowledgement timeout 5m")
                 .doesNotContain("FIFO");
-        assertThat(run("group", "describe", "timely", "-o", "json").number("ackTimeoutMillis"))
+        assertThat(run("group describe timely -o json").number("ackTimeoutMillis"))
                 .isEqualTo(300_000);
-        assertThat(run("group", "alter", "timely", "--ack-timeout", "5s").code())
-                .isNotZero();
-        assertThat(run("group", "alter", "timely", "--ack-timeout", "soon").err())
-                .contains("invalid --ack-timeout 'soon'");
-        assertThat(run("group", "alter", "timely", "--ack-timeout", "default").out())
-                .contains("acknowledgement timeout 15m");
+        assertThat(run("group alter timely --ack-timeout 5s").code()).isNotZero();
+        run("group alter timely --ack-timeout soon").assertErrContains("invalid --ack-timeout 'soon'");
+        run("group alter timely --ack-timeout default").assertOutContains("acknowledgement timeout 15m");
     }
 
     @Test
     void describeCountsInFlightMessagesPerClient() {
         try (Producer producer = client.producer().build();
-                SimpleConsumer consumer =
-                        client.simpleConsumer("holding").subscribe("leased").build()) {
+                SimpleConsumer consumer = simpleConsumer(client, "holding", "leased")) {
             producer.send(Message.of("leased", new byte[1]));
             await().until(() -> !consumer.receive(1, Duration.ofMinutes(5)).isEmpty());
 
             await().untilAsserted(() -> {
-                JsonNode group =
-                        run("group", "describe", "holding", "-o", "json").json();
-                assertThat(group.path("inFlightByClient")
-                                .path(group.path("clients").path(0).asText())
-                                .asInt())
+                JsonNode group = run("group describe holding -o json").json();
+                String clientId = group.at("/clients/0").asText();
+                assertThat(group.path("inFlightByClient").path(clientId).asInt())
                         .isOne();
             });
         }
@@ -397,19 +313,16 @@ final class SettingsCommandsTest {
                 finish.countDown();
             }
         }
-        assertThat(run("group", "describe", "renewing").out()).contains("lag 0");
+        run("group describe renewing").assertOutContains("lag 0");
     }
 
     @Test
     void filterRetentionIsSetAndShown() throws IOException {
-        assertThat(run("group", "create", "cautious", "--keep-filters", "2h").out())
-                .contains("filters kept for 2h");
-        assertThat(run("group", "describe", "cautious", "-o", "json").number("keepFiltersMillis"))
+        run("group create cautious --keep-filters 2h").assertOutContains("filters kept for 2h");
+        assertThat(run("group describe cautious -o json").number("keepFiltersMillis"))
                 .isEqualTo(7_200_000);
-        assertThat(run("group", "alter", "cautious", "--keep-filters", "8d").err())
-                .contains("at most 7 days");
-        assertThat(run("group", "alter", "cautious", "--keep-filters", "0s").out())
-                .doesNotContain("filters kept");
+        run("group alter cautious --keep-filters 8d").assertErrContains("at most 7 days");
+        assertThat(run("group alter cautious --keep-filters 0s").out()).doesNotContain("filters kept");
     }
 
     @Test
@@ -422,14 +335,12 @@ final class SettingsCommandsTest {
             producer.send(Message.builder("parts", new byte[] {0}).tag("paid").build());
             consumer.ack(receive(consumer));
 
-            assertThat(run("group", "drop-filter", "choosers", "parts", "paid").err())
-                    .contains("add --yes");
-            await().until(() -> run("group", "drop-filter", "choosers", "parts", "paid", "--yes")
+            run("group drop-filter choosers parts paid").assertErrContains("add --yes");
+            await().until(() -> run("group drop-filter choosers parts paid --yes")
                     .err()
                     .contains("a consumer in consumer group choosers uses the filter paid"));
-            assertThat(run("group", "drop-filter", "choosers", "parts", "open", "--yes")
-                            .err())
-                    .contains("no messages in topic parts are waiting for the filter open");
+            run("group drop-filter choosers parts open --yes")
+                    .assertErrContains("no messages in topic parts are waiting for the filter open");
         }
     }
 
@@ -440,26 +351,22 @@ final class SettingsCommandsTest {
             producer.send(Message.of("news", new byte[] {1}));
         }
         ReceivedMessage old;
-        try (SimpleConsumer consumer =
-                client.simpleConsumer("readers").subscribe("news").build()) {
+        try (SimpleConsumer consumer = simpleConsumer(client, "readers", "news")) {
             consumer.ack(receive(consumer));
-            // That the consumer holds no message is known once its replica has told the leader.
-            await().until(() -> !run("group", "describe", "readers", "-o", "json")
-                    .json()
-                    .get("clients")
-                    .isEmpty());
+            // The leader learns of a consumer without in-flight messages only from that consumer's replica.
+            await().until(() ->
+                    !run("group describe readers -o json").json().get("clients").isEmpty());
             old = receive(consumer);
-            assertThat(run("group", "delete", "readers").err()).contains("add --yes");
-            run("group", "delete", "readers", "--yes")
+            run("group delete readers").assertErrContains("add --yes");
+            run("group delete readers --yes")
                     .assertFailed(CliExitCodes.REJECTED, "consumer group readers has connected consumers");
         }
 
-        await().until(() -> run("group", "delete", "readers", "--yes").code() == CliExitCodes.OK);
+        await().until(() -> run("group delete readers --yes").code() == CliExitCodes.OK);
 
-        assertThat(run("group", "list").out()).doesNotContain("readers");
-        assertThat(run("group", "delete", "readers", "--yes").err()).contains("there is no consumer group readers");
-        try (SimpleConsumer consumer =
-                client.simpleConsumer("readers").subscribe("news").build()) {
+        assertThat(run("group list").out()).doesNotContain("readers");
+        run("group delete readers --yes").assertErrContains("there is no consumer group readers");
+        try (SimpleConsumer consumer = simpleConsumer(client, "readers", "news")) {
             assertThatThrownBy(() -> consumer.ack(old)).isInstanceOf(ArgosyException.class);
             List<ReceivedMessage> again = List.of(receive(consumer), receive(consumer));
             assertThat(again).extracting(ReceivedMessage::messageId).hasSize(2).contains(old.messageId());
@@ -474,13 +381,13 @@ final class SettingsCommandsTest {
                 return received.get(0);
             }
         }
-        throw new AssertionError("nothing came");
+        throw new AssertionError("no message was received");
     }
 
     @Test
     void featureLevelCannotBeCappedBelowTheActiveLevel() {
-        run("raft", "features", "--hold", "1")
+        run("raft features --hold 1")
                 .assertFailed(CliExitCodes.REJECTED, "already at feature level " + Feature.LEVEL_SUPPORTED);
-        assertThat(run("raft", "features", "--raise").code()).isEqualTo(CliExitCodes.OK);
+        run("raft features --raise").assertExitCode(CliExitCodes.OK);
     }
 }

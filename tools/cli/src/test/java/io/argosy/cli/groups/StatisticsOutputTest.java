@@ -9,10 +9,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.AdminClient;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.cli.connection.ClusterConnectionOptions;
-import io.argosy.client.ArgosyClient;
 import io.argosy.client.ClusterDescription.Replica;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
@@ -24,74 +23,37 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
-/** What the commands tell of groups, topics and clients while these are at work. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class StatisticsOutputTest {
+/** The statistics that commands show for active consumer groups, topics and clients. */
+final class StatisticsOutputTest extends ClusterPerClass {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    @Command(name = "asking")
-    private static final class StubCommand {
-        @Mixin
-        private final ClusterConnectionOptions connection = new ClusterConnectionOptions();
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.start(directory);
     }
-
-    @TempDir
-    private static Path directory;
-
-    private DevCluster cluster;
-    private ArgosyClient client;
 
     @BeforeAll
     void start() {
-        cluster = TestClusters.start(directory.resolve("data"));
-        client = TestClusters.client(cluster.endpoints());
-        run("produce", "first", "-m", "x").assertSucceeded();
+        runOk("produce first -m x");
     }
 
-    @AfterAll
-    void stop() {
-        client.close();
-        cluster.close();
-    }
-
-    private List<String> line(String... args) {
-        List<String> words = new ArrayList<>(Arrays.asList(args));
-        words.addAll(List.of(
-                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
-        return words;
-    }
-
-    private Run run(String... args) {
-        return Run.of(line(args).toArray(String[]::new));
-    }
-
-    private List<JsonNode> items(String... args) throws IOException {
-        List<String> words = new ArrayList<>(Arrays.asList(args));
-        words.addAll(List.of("-o", "json"));
+    private List<JsonNode> items(String line) throws IOException {
         List<JsonNode> items = new ArrayList<>();
-        run(words.toArray(String[]::new)).json().get("items").forEach(items::add);
+        run(line + " -o json").items().forEach(items::add);
         return items;
     }
 
-    private JsonNode itemNamed(String name, String... args) throws IOException {
-        return items(args).stream()
+    private JsonNode itemNamed(String name, String line) throws IOException {
+        return items(line).stream()
                 .filter(item -> item.get("name").asText().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("no " + name));
@@ -107,7 +69,7 @@ final class StatisticsOutputTest {
 
     @Test
     void topicIsShownWithItsStoredAndUnreadBytes() throws IOException {
-        run("topic", "create", "scans", "--queues", "1").assertSucceeded();
+        runOk("topic create scans --queues 1");
         byte[] body = new byte[500_000];
         new Random(1).nextBytes(body);
         try (Producer producer = client.producer().build()) {
@@ -117,32 +79,31 @@ final class StatisticsOutputTest {
         }
 
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            JsonNode largest = items("topic", "list", "--sort", "stored").get(0);
+            JsonNode largest = items("topic list --sort stored").get(0);
             assertThat(largest.get("name").asText()).isEqualTo("scans");
             assertThat(largest.path("storedBytes").asLong()).isBetween(2_000_000L, 2_002_000L);
             assertThat(largest.path("unreadBytes")).isEqualTo(largest.path("storedBytes"));
             assertThat(largest.path("protected").asBoolean()).isTrue();
             assertThat(largest.path("logFreeBytes").asLong()).isPositive();
         });
-        assertThat(run("topic", "list").out())
+        assertThat(run("topic list").out())
                 .containsPattern("scans +4 +4 +1.9MiB +1.9MiB +yes")
                 .contains("LOG FREE");
 
-        run("group", "create", "scanners").assertSucceeded();
-        run("group", "seek", "scanners", "scans", "--to-latest").assertSucceeded();
+        runOk("group create scanners");
+        runOk("group seek scanners scans --to-latest");
 
         await().atMost(TIMEOUT)
-                .untilAsserted(
-                        () -> assertThat(run("topic", "describe", "scans").out())
-                                .containsPattern("1.9MiB +0B +0B +\\S+ +yes"));
-        JsonNode described = run("topic", "describe", "scans", "-o", "json").json();
+                .untilAsserted(() ->
+                        assertThat(run("topic describe scans").out()).containsPattern("1.9MiB +0B +0B +\\S+ +yes"));
+        JsonNode described = run("topic describe scans -o json").json();
         assertThat(described.get("storedBytes").asLong()).isBetween(2_000_000L, 2_002_000L);
         assertThat(described.at("/logList/0/logBytes").asLong()).isGreaterThan(2_000_000L);
     }
 
     @Test
     void groupIsListedWithItsLag() throws IOException {
-        run("topic", "create", "parcels", "--queues", "1").assertSucceeded();
+        runOk("topic create parcels --queues 1");
         produce("parcels", 10);
         try (SimpleConsumer consumer = simpleConsumer(client, "couriers", "parcels", Duration.ofSeconds(1))) {
             int taken = 0;
@@ -153,12 +114,12 @@ final class StatisticsOutputTest {
             }
 
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                JsonNode group = itemNamed("couriers", "group", "list");
+                JsonNode group = itemNamed("couriers", "group list");
                 assertThat(group.get("lag").asLong()).isEqualTo(6);
                 assertThat(group.get("done").asLong()).isEqualTo(4);
                 assertThat(group.get("clients").asInt()).isEqualTo(1);
             });
-            JsonNode group = itemNamed("couriers", "group", "list");
+            JsonNode group = itemNamed("couriers", "group list");
             assertThat(group.get("lagSeconds").asDouble()).isPositive();
             assertThat(group.get("inFlight").asLong()).isZero();
             assertThat(group.get("deadLetters").asLong()).isZero();
@@ -174,12 +135,12 @@ final class StatisticsOutputTest {
                 .untilAsserted(() -> assertThat(inFlightCell("couriers"))
                         .as("without a consumer")
                         .isEqualTo("0"));
-        assertThat(run("group", "list").out()).contains("LAG TIME", "DEAD LETTERS", "parcels");
+        run("group list").assertOutContains("LAG TIME", "DEAD LETTERS", "parcels");
     }
 
     /** The last character of the right-aligned IN FLIGHT cell. */
     private String inFlightCell(String group) {
-        List<String> lines = run("group", "list").out().lines().toList();
+        List<String> lines = run("group list").lines();
         int end = lines.get(0).indexOf("IN FLIGHT") + "IN FLIGHT".length();
         return lines.stream()
                 .filter(line -> line.startsWith(group + " "))
@@ -188,7 +149,7 @@ final class StatisticsOutputTest {
                 .substring(end - 1, end);
     }
 
-    /** Its reader takes so many documents and goes. */
+    /** A pipe whose reader exits after a given number of JSON documents. */
     private static final class Pipe extends Writer {
         private final int documents;
         private final StringBuilder receivedText = new StringBuilder();
@@ -215,14 +176,14 @@ final class StatisticsOutputTest {
     @Test
     void watchPrintsRatesUntilItsOutputIsClosed() throws IOException {
         produce("watched", 10);
-        run("consume", "watched", "--group", "watchers", "--count", "1");
+        run("consume watched --group watchers --count 1");
         Pipe pipe = new Pipe(2);
 
         StringWriter err = new StringWriter();
         int code = Run.execute(
                 new PrintWriter(pipe),
                 new PrintWriter(err, true),
-                line("group", "list", "--watch", "-o", "json").toArray(String[]::new));
+                Run.operatorArgs(cluster, "group list --watch -o json"));
 
         assertThat(code).as(err.toString()).isZero();
         List<JsonNode> looks = new ArrayList<>();
@@ -241,8 +202,8 @@ final class StatisticsOutputTest {
         produce("few", 2);
         produce("many", 30);
 
-        JsonNode many = itemNamed("many", "topic", "list");
-        List<JsonNode> sorted = items("topic", "list", "--sort", "written");
+        JsonNode many = itemNamed("many", "topic list");
+        List<JsonNode> sorted = items("topic list --sort written");
 
         assertThat(many.get("messages").asLong()).isEqualTo(30);
         assertThat(many.get("written").asLong()).isEqualTo(30);
@@ -250,25 +211,20 @@ final class StatisticsOutputTest {
                 .extracting(topic -> topic.get("written").asLong())
                 .isSortedAccordingTo(Comparator.reverseOrder())
                 .contains(2L);
-        assertThat(run("topic", "list", "--sort", "size").code()).isEqualTo(CliExitCodes.USAGE);
+        run("topic list --sort size").assertExitCode(CliExitCodes.USAGE);
     }
 
-    /** The others pass the question on. */
+    /** Followers forward the request. */
     @Test
     void everyReplicaReportsTheSameStatisticsAsTheLeader() {
         produce("asked", 1);
-        run("consume", "asked", "--group", "askers", "--count", "1");
-        StubCommand asking = new StubCommand();
-        new CommandLine(asking).parseArgs(line().toArray(String[]::new));
-
-        try (AdminClient admin = asking.connection.admin(TestClusters.TIMEOUT)) {
+        run("consume asked --group askers --count 1");
+        try (AdminClient admin = adminClient()) {
             List<Replica> replicas = admin.groups().get(0).replicas();
 
             assertThat(replicas).hasSize(3).allSatisfy(replica -> {
-                ListGroupsResponse response = admin.requestAt(
-                        replica.adminAddress(),
-                        stub -> stub.listGroups(
-                                ListGroupsRequest.newBuilder().setFigures(true).build()));
+                var request = ListGroupsRequest.newBuilder().setFigures(true).build();
+                ListGroupsResponse response = admin.requestAt(replica.adminAddress(), stub -> stub.listGroups(request));
                 assertThat(response.getFiguresCount()).isPositive().isEqualTo(response.getGroupsCount());
             });
         }
@@ -281,7 +237,7 @@ final class StatisticsOutputTest {
             consumer.receive(1, Duration.ofMinutes(5));
 
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(items("client", "list", "--group", "readers"))
+                    .untilAsserted(() -> assertThat(items("client list --group readers"))
                             .singleElement()
                             .satisfies(reader -> {
                                 assertThat(reader.get("connected").asBoolean()).isTrue();
@@ -295,12 +251,12 @@ final class StatisticsOutputTest {
         }
 
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(items("client", "list", "--group", "readers"))
+                .untilAsserted(() -> assertThat(items("client list --group readers"))
                         .singleElement()
                         .satisfies(reader -> {
                             assertThat(reader.get("connected").asBoolean()).isFalse();
                             assertThat(reader.get("left").asText()).isEqualTo("goodbye");
                         }));
-        assertThat(run("client", "list").out()).contains("consumes letters as readers", "closed normally");
+        run("client list").assertOutContains("consumes letters as readers", "closed normally");
     }
 }

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a person sees in the cells of a spreadsheet is what arrives; or the line is refused, with the reason. */
+/** CSV cells are sent as a spreadsheet shows them, or the line is rejected with a reason. */
 final class CsvInputTest {
 
     private static final String COLUMN_MAPPING = "key=id,body=what";
 
-    /** For each row {@code key|body}, or its number and why it is refused. */
+    /** Returns {@code key|body} for each row, or its line number and error. */
     private static List<String> read(String how, long skipLines, byte[] file) throws IOException {
         InputLineReader lines =
                 InputLineReader.of(new ByteArrayInputStream(file), "test", InputLineReader.LINE_BYTES_MAX);
@@ -158,7 +158,7 @@ final class CsvInputTest {
         assertThat(read(COLUMN_MAPPING, 0, "id,what\n17, a lamp")).containsExactly("17| a lamp");
     }
 
-    /** Its rows would be cut at the comma of a price. */
+    /** The rows would be split at a decimal comma. */
     @Test
     void csvWithAnotherSeparatorIsRejectedBeforeSending() throws IOException {
         assertThatThrownBy(() -> read("%k,%v", 1, "id;price\n17;9,90"))
@@ -180,7 +180,7 @@ final class CsvInputTest {
         assertThat(List.of(read.get(0), read.get(2))).allMatch(line -> line.contains("jq -c '.[]'"));
     }
 
-    /** The lines after it would become a part of its cell. */
+    /** The following lines would become part of the quoted cell. */
     @Test
     void unclosedQuoteAbortsReading() {
         for (String how : List.of("%k,%v", COLUMN_MAPPING)) {

@@ -21,7 +21,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A file as people save it becomes messages, a line each, whose bytes are those of the file. */
+/** Each line of a file becomes one message with unchanged bytes. */
 final class InputLineReaderTest {
 
     private static final int LINE_MAX = InputLineReader.LINE_BYTES_MAX;
@@ -103,7 +103,6 @@ final class InputLineReaderTest {
         assertThatThrownBy(source::next).hasMessage("line 3 of jobs.txt cannot be read: Input/output error");
     }
 
-    /** The text, and then the failure for a reader that goes on. */
     private static InputStream streamFailingAfter(String text, Throwable failure) {
         return new SequenceInputStream(new ByteArrayInputStream(text.getBytes(UTF_8)), new InputStream() {
             @Override

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lines of files with more than bodies in them. */
+/** Parses input lines that hold keys and other fields besides the body. */
 final class LineToMessageParserTest {
 
     private static Message read(String format, String line) {
@@ -38,7 +38,7 @@ final class LineToMessageParserTest {
         assertThat(body(read("%v%%%k", "half%order-42"))).isEqualTo("half");
     }
 
-    /** Its origin is for the servers to say. */
+    /** Only the broker may set the origin properties. */
     @Test
     void exportedDeadLetterIsImportedAsANewMessage() {
         Message message =

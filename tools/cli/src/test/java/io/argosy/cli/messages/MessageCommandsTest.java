@@ -1,6 +1,7 @@
 package io.argosy.cli.messages;
 
 import static io.argosy.cli.TestClusters.pushConsumer;
+import static io.argosy.cli.TestClusters.simpleConsumer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.cli.output.StandardOutput;
@@ -17,8 +19,6 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.PushConsumer;
-import io.argosy.embedded.DevCluster;
-import io.argosy.embedded.DevPorts;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Encoding;
 import io.argosy.proto.v2.MessageType;
@@ -40,56 +40,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
-/**
- * {@code produce} and {@code consume} say what they did, and do what they say, against a real cluster in this process.
- */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class MessageCommandsTest {
-
-    @TempDir
-    private static Path directory;
-
-    private DevCluster cluster;
-
-    @BeforeAll
-    void start() {
-        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
-    }
-
-    @AfterAll
-    void stop() {
-        cluster.close();
-    }
+/** Runs {@code produce}, {@code consume} and {@code message} against a real cluster. */
+final class MessageCommandsTest extends ClusterPerClass {
 
     @Test
     void onlyPrintedMessagesAreAcknowledged() throws IOException {
         Path jobs = Files.write(directory.resolve("jobs"), lines(100));
-        run("produce", "jobs", "-f", jobs.toString()).assertSucceeded();
+        runOk("produce jobs -f", jobs.toString());
         ClosingStream output = new ClosingStream(5);
 
-        Run cut = run(new StandardOutput(output, Destination.PIPE), "consume", "jobs", "--group", "workers");
-        Run rest = run("consume", "jobs", "--group", "workers", "--until-end", "-o", "jsonl");
+        Run cut = run(new StandardOutput(output, Destination.PIPE), "consume jobs --group workers");
+        Run rest = run("consume jobs --group workers --until-end -o jsonl");
 
-        assertThat(cut.code()).isEqualTo(CliExitCodes.PARTIAL);
-        assertThat(cut.err())
-                .contains("5 messages were written and acknowledged")
-                .contains("Broken pipe");
+        cut.assertFailed(CliExitCodes.PARTIAL, "5 messages were written and acknowledged", "Broken pipe");
         List<String> seen =
                 new ArrayList<>(output.written.toString(UTF_8).lines().toList());
         assertThat(seen).hasSize(5);
-        assertThat(rest.out().lines()).hasSize(95);
+        assertThat(rest.lines()).hasSize(95);
         seen.replaceAll(line -> line.substring(line.indexOf("  ") + 2));
         rest.out().lines().forEach(line -> seen.add(json(line).get("body").asText()));
         assertThat(seen).containsExactlyInAnyOrderElementsOf(lines(100));
@@ -97,16 +71,16 @@ final class MessageCommandsTest {
 
     @Test
     void produceSendsOrderedAndDelayedMessages() {
-        await().until(() -> run("topic", "create", "steps", "--type", "fifo").code() == 0);
+        await().until(() -> run("topic create steps --type fifo").code() == 0);
 
-        Run step = run("produce", "steps", "-m", "paid", "--message-group", "order-7");
-        Run later = run("produce", "reminders", "-m", "x", "--after", "10m", "-o", "json");
-        Run wrong = run("produce", "reminders", "-m", "x", "--at", "tomorrow");
+        Run step = run("produce steps -m paid --message-group order-7");
+        Run later = run("produce reminders -m x --after 10m -o json");
+        Run wrong = run("produce reminders -m x --at tomorrow");
 
-        assertThat(step.out()).as(step.err()).contains("queue of its message group at offset 0");
-        assertThat(later.code()).as(later.err()).isZero();
+        step.assertOutContains("queue of its message group at offset 0");
+        later.assertSucceeded();
         String handle = json(later.out()).get("recallHandle").asText();
-        run("timer", "recall", handle).assertSucceeded();
+        runOk("timer recall", handle);
         wrong.assertFailed(CliExitCodes.USAGE, "invalid --at tomorrow");
     }
 
@@ -115,10 +89,9 @@ final class MessageCommandsTest {
         Path table = Files.writeString(
                 directory.resolve("table.csv"), "Kind;Name;What\nnew;\"Miller; Anna\";\"two\nlines\"\nold;Smith;\"a\n");
 
-        run("produce", "table", "-f", table.toString(), "--columns", "key=name,tag=kind,body=what")
+        run("produce table -f", table.toString(), "--columns", "key=name,tag=kind,body=what")
                 .assertFailed(CliExitCodes.PARTIAL, "line 4 cannot be read", "To resume: --skip-lines 3");
-        JsonNode message =
-                json(run("consume", "table", "--until-end", "-o", "jsonl").out());
+        JsonNode message = export("table").json();
         assertThat(List.of(message.at("/keys/0"), message.get("tag"), message.get("body")))
                 .extracting(JsonNode::asText)
                 .containsExactly("Miller; Anna", "new", "two\nlines");
@@ -127,22 +100,14 @@ final class MessageCommandsTest {
     @Test
     void copiedMessagesKeepAllAttributes() throws IOException {
         Path lines = Files.writeString(directory.resolve("orders.csv"), "id,what\no-1,two words\nbroken\no-2,x, y\n");
-        Run read = run(
-                "produce", "orders-a", "-f", lines.toString(), "--skip-lines", "1", "--format", "%k,%v", "-t", "new");
-        Path copy = Files.writeString(
-                directory.resolve("copy"),
-                run("consume", "orders-a", "--until-end", "-o", "jsonl").out());
-        Run copied = run("produce", "orders-b", "-f", copy.toString(), "--format", "json");
+        Run read = run("produce orders-a -f", lines.toString(), "--skip-lines", "1", "--format", "%k,%v", "-t", "new");
+        Run copied =
+                run("produce orders-b --format json -f", file(export("orders-a").out()));
 
         read.assertFailed(
                 CliExitCodes.PARTIAL, "1 of 3 messages failed, the first at line 3: the line has no ',' after its key");
-        assertThat(copied.code()).as(copied.err()).isZero();
-        List<JsonNode> messages = run("consume", "orders-b", "--until-end", "-o", "jsonl")
-                .out()
-                .lines()
-                .map(MessageCommandsTest::json)
-                .toList();
-        assertThat(messages)
+        copied.assertSucceeded();
+        assertThat(messages(export("orders-b")))
                 .allSatisfy(message -> assertThat(message.get("tag").asText()).isEqualTo("new"))
                 .extracting(message -> message.get("keys").get(0).asText() + " "
                         + message.get("body").asText())
@@ -153,10 +118,10 @@ final class MessageCommandsTest {
     void roundTripKeepsValuesThatLookLikeArgumentFiles() throws IOException {
         String file = "@" + Files.writeString(directory.resolve("arguments"), "--until-end");
 
-        runOk("produce", "mentions", "-m", "@@all ${user.name}", "--key", "@@k");
-        runOk("produce", "mentions", "-m", file, "@" + file("--queue=0"));
+        runOk("produce mentions -m", "@@all ${user.name}", "--key", "@@k");
+        runOk("produce mentions -m", file, "@" + file("--queue=0"));
 
-        assertThat(messages(runOk("consume", "mentions", file, "-o", "jsonl")))
+        assertThat(messages(runOk("consume mentions", file, "-o", "jsonl")))
                 .extracting(message ->
                         message.at("/keys/0").asText() + message.get("body").asText())
                 .containsExactlyInAnyOrder("@@k@@all ${user.name}", file);
@@ -166,16 +131,10 @@ final class MessageCommandsTest {
     void roundTripKeepsTheOrderOfAQueue() throws IOException {
         List<String> bodies =
                 lines(40).stream().map(line -> line + " ".repeat(30_000)).toList();
-        runOk("topic", "create", "ledger-copy", "--queues", "4");
-        runOk("produce", "ledger", "--partition-key", "account-7", "-f", file(String.join("\n", bodies)));
+        runOk("topic create ledger-copy --queues 4");
+        runOk("produce ledger --partition-key account-7 -f", file(String.join("\n", bodies)));
 
-        runOk(
-                "produce",
-                "ledger-copy",
-                "--format",
-                "json",
-                "-f",
-                file(export("ledger").out()));
+        runOk("produce ledger-copy --format json -f", file(export("ledger").out()));
 
         List<JsonNode> copies = messages(export("ledger-copy"));
         assertThat(copies.stream().map(copy -> copy.get("queueId")).distinct()).hasSize(1);
@@ -186,27 +145,23 @@ final class MessageCommandsTest {
     void roundTripOfDeadLettersKeepsTheirContent() throws IOException {
         createDeadLetters("returns", 1);
 
-        Run shown = runOk("dlq", "show", "returns", "-o", "jsonl");
-        Run sent = runOk("produce", "returns-copy", "--format", "json", "-f", file(shown.out()));
+        Run shown = runOk("dlq show returns -o jsonl");
+        Run sent = runOk("produce returns-copy --format json -f", file(shown.out()));
 
         assertThat(shown.err() + sent.err()).isEqualToIgnoringNewLines("argosy: created topic returns-copy");
         for (Run exported : List.of(shown, export("returns-copy"))) {
-            assertThat(runOk("produce", "returns-raw", "-f", file(exported.out()))
-                            .err())
-                    .contains("use --format json");
+            runOk("produce returns-raw -f", file(exported.out())).assertErrContains("use --format json");
         }
-        assertThat(export("returns-copy").out())
-                .contains("\"keys\":[\"k\"]", "\"tag\":\"t\"", "\"p\":\"a=b\"", "\"body\":\"x\"");
+        export("returns-copy")
+                .assertOutContains("\"keys\":[\"k\"]", "\"tag\":\"t\"", "\"p\":\"a=b\"", "\"body\":\"x\"");
     }
 
     @Test
     void roundTripWarnsIfALimitTruncatesTheExport() {
         createDeadLetters("claims", 2);
 
-        assertThat(runOk("dlq", "show", "claims", "-n", "1", "-o", "jsonl").err())
-                .contains("higher --count");
-        assertThat(runOk("message", "list", "claims", "-n", "1", "-o", "jsonl").err())
-                .contains("higher --limit");
+        runOk("dlq show claims -n 1 -o jsonl").assertErrContains("higher --count");
+        runOk("message list claims -n 1 -o jsonl").assertErrContains("higher --limit");
     }
 
     private void createDeadLetters(String topicAndGroup, int count) {
@@ -214,32 +169,31 @@ final class MessageCommandsTest {
         runOk("consume", topicAndGroup, "-g", topicAndGroup, "-n", "1");
         runOk("produce", topicAndGroup, "--count=" + count, "--size=1", "--queue=0", "-kk", "-tt", "-p", "p=a=b");
         for (int offset = 1; offset <= count; offset++) {
-            runOk("dlq", "move", topicAndGroup, topicAndGroup, "0", Integer.toString(offset));
+            runOk("dlq move", topicAndGroup, topicAndGroup, "0", Integer.toString(offset));
         }
     }
 
     @Test
     void roundTripOfABinaryBodyNeedsJsonAndTextOutputWarns() throws IOException {
         String body = "\"bodyBase64\":\"/woNAA==\"";
-        runOk("produce", "binary", "--format", "json", "-f", file("{" + body + "}\n{" + body + "}"));
+        runOk("produce binary --format json -f", file("{" + body + "}\n{" + body + "}"));
 
         Run json = export("binary");
 
-        assertThat(json.out()).contains(body);
+        json.assertOutContains(body);
         assertThat(json.err()).isEmpty();
-        assertThat(runOk("consume", "binary", "--until-end").err()).containsOnlyOnce("-o jsonl");
-        assertThat(runOk("tail", "binary", "--no-follow").err()).containsOnlyOnce("-o jsonl");
-        assertThat(runOk("tail", "binary", "--no-follow", "--format", "%k %%v").err())
-                .isEmpty();
+        assertThat(runOk("consume binary --until-end").err()).containsOnlyOnce("-o jsonl");
+        assertThat(runOk("tail binary --no-follow").err()).containsOnlyOnce("-o jsonl");
+        assertThat(runOk("tail binary --no-follow --format", "%k %%v").err()).isEmpty();
     }
 
     @Test
     void roundTripThroughTailEscapesOnlyOnATerminal() {
-        runOk("produce", "bells", "-m", "a\u0007b");
+        runOk("produce bells -m", "a\u0007b");
 
         for (Destination destination : Destination.values()) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
-            run(new StandardOutput(out, destination), "tail", "bells", "--no-follow", "--format", "%v");
+            run(new StandardOutput(out, destination), "tail bells --no-follow --format %v");
 
             assertThat(out.toString(UTF_8).strip())
                     .isEqualTo(destination == Destination.TERMINAL ? "a\\u0007b" : "a\u0007b");
@@ -248,18 +202,15 @@ final class MessageCommandsTest {
 
     @Test
     void roundTripWarnsIfACarriageReturnSplitsALine() throws IOException {
-        assertThat(runOk("produce", "segments", "-f", file("a\r\nb\rc\n")).err())
-                .contains("line 2 ends with a carriage return");
-        assertThat(runOk("produce", "segments", "-f", file("a\rb\r")).err()).doesNotContain("carriage");
+        runOk("produce segments -f", file("a\r\nb\rc\n")).assertErrContains("line 2 ends with a carriage return");
+        assertThat(runOk("produce segments -f", file("a\rb\r")).err()).doesNotContain("carriage");
     }
 
     @Test
     void roundTripWarnsAboutJsonFieldsThatAreNotImported() throws IOException {
         String line = "{\"body\":\"a\",\"key\":\"k\",\"headers\":{\"h\":\"v\"}}";
 
-        assertThat(runOk("produce", "foreign", "--format", "json", "-f", file(line))
-                        .err())
-                .contains("not imported: headers, key.");
+        runOk("produce foreign --format json -f", file(line)).assertErrContains("not imported: headers, key.");
     }
 
     @Test
@@ -276,7 +227,7 @@ final class MessageCommandsTest {
                 .setMessageId("01" + "A".repeat(32))
                 .setMessageType(MessageType.NORMAL)
                 .setBodyEncoding(Encoding.GZIP);
-        runOk("topic", "create", "zipped");
+        runOk("topic create zipped");
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "producer");
         ManagedChannel channel = ManagedChannelBuilder.forAddress(
@@ -291,13 +242,11 @@ final class MessageCommandsTest {
             channel.shutdownNow();
         }
 
-        assertThat(export("zipped").out()).contains("an order");
-        assertThat(runOk("consume", "zipped", "-g", "unzip", "-n", "1").out()).contains("an order");
-        assertThat(runOk("message", "list", "zipped", "-o", "jsonl").out()).contains("an order");
+        export("zipped").assertOutContains("an order");
+        runOk("consume zipped -g unzip -n 1").assertOutContains("an order");
+        runOk("message list zipped -o jsonl").assertOutContains("an order");
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
-                var consumer = client.simpleConsumer("unzips-itself")
-                        .subscribe("zipped")
-                        .build()) {
+                var consumer = simpleConsumer(client, "unzips-itself", "zipped")) {
             var received = await().until(() -> consumer.receive(1, Duration.ofMinutes(1)), got -> !got.isEmpty());
             assertThat(received.get(0).body()).isEqualTo(body.toByteString().toByteArray());
         }
@@ -307,46 +256,39 @@ final class MessageCommandsTest {
         return runOk("consume", topic, "--until-end", "-o", "jsonl");
     }
 
-    private Run runOk(String... args) {
-        return run(args).assertSucceeded();
-    }
-
     private static List<JsonNode> messages(Run export) {
         return export.out().lines().map(MessageCommandsTest::json).toList();
     }
 
-    private static String file(String content) throws IOException {
+    private String file(String content) throws IOException {
         return Files.writeString(Files.createTempFile(directory, "input", null), content)
                 .toString();
     }
 
     @Test
     void autoCreatedTopicIsReported() {
-        assertThat(run("produce", "oders", "-m", "x").err()).contains("created topic oders");
-        assertThat(run("produce", "oders", "-m", "x").err()).doesNotContain("created");
-        assertThat(run("produce", "odesr", "--count", "3").err()).contains("created topic odesr");
+        run("produce oders -m x").assertErrContains("created topic oders");
+        assertThat(run("produce oders -m x").err()).doesNotContain("created");
+        run("produce odesr --count 3").assertErrContains("created topic odesr");
     }
 
     @Test
     void readingCanStartAtTheLastMessagesOrAPastTime() {
-        run("topic", "create", "tail", "--queues", "1").assertSucceeded();
-        run("produce", "tail", "--count", "30").assertSucceeded();
+        runOk("topic create tail --queues 1");
+        runOk("produce tail --count 30");
 
-        assertThat(run("consume", "tail", "--from", "-10", "--until-end").out().lines())
-                .hasSize(10);
-        assertThat(run("consume", "tail", "--from", "-1h", "--until-end").out().lines())
-                .hasSize(30);
-        assertThat(run("consume", "tail", "--from", "1h", "--until-end").out().lines())
-                .hasSize(30);
-        run("consume", "tail", "--group", "late", "--count", "5").assertSucceeded();
-        run("group", "seek", "late", "tail", "--to-time", "-1h").assertSucceeded();
-        run("group", "seek", "late", "tail", "--to-time", "yesterday").assertSucceeded();
+        assertThat(run("consume tail --from -10 --until-end").lines()).hasSize(10);
+        assertThat(run("consume tail --from -1h --until-end").lines()).hasSize(30);
+        assertThat(run("consume tail --from 1h --until-end").lines()).hasSize(30);
+        runOk("consume tail --group late --count 5");
+        runOk("group seek late tail --to-time -1h");
+        runOk("group seek late tail --to-time yesterday");
     }
 
-    /** A broker answers with a few megabytes at a time. */
+    /** A broker returns only a few megabytes per response. */
     @Test
     void lastMessagesAreShownRegardlessOfSize() {
-        run("topic", "create", "films", "--queues", "1").assertSucceeded();
+        runOk("topic create films --queues 1");
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < 7; i++) {
@@ -356,44 +298,38 @@ final class MessageCommandsTest {
             }
         }
 
-        Run last = run("tail", "films", "-n", "6", "--no-follow", "--format", "%k");
+        Run last = run("tail films -n 6 --no-follow --format %k");
 
-        assertThat(last.code()).as(last.err()).isZero();
-        assertThat(last.out().lines()).containsExactly("film-1", "film-2", "film-3", "film-4", "film-5", "film-6");
+        last.assertSucceeded();
+        assertThat(last.lines()).containsExactly("film-1", "film-2", "film-3", "film-4", "film-5", "film-6");
     }
 
     @Test
-    void messageHistoryIsShown() {
-        run("produce", "visits", "-m", "x", "--key", "visit-1").assertSucceeded();
-        run("consume", "visits", "-g", "readers", "-n", "1").assertSucceeded();
-        Run found = run("message", "query", "visits", "--key", "visit-1", "-o", "jsonl");
+    void messageHistoryIsShown() throws IOException {
+        runOk("produce visits -m x --key visit-1");
+        runOk("consume visits -g readers -n 1");
+        Run found = run("message query visits --key visit-1 -o jsonl");
 
-        Run history =
-                run("message", "explain", json(found.out()).get("messageId").asText());
-        String id = json(found.out()).get("messageId").asText();
-        Run unknown = run("message", "explain", id.substring(0, 30) + "FFFF");
+        String id = found.text("messageId");
+        Run history = run("message explain", id);
+        Run unknown = run("message explain", id.substring(0, 30) + "FFFF");
 
-        assertThat(history.code()).as(history.err()).isZero();
-        assertThat(history.out()).contains("stored in visits").contains("readers: acknowledged");
+        history.assertSucceeded().assertOutContains("stored in visits", "readers: acknowledged");
         unknown.assertFailed(CliExitCodes.REJECTED, "no message has the ID " + id.substring(0, 30));
-        assertThat(run("message", "explain", id.toLowerCase(Locale.ROOT), "-g", "readers")
-                        .out())
-                .contains("readers: acknowledged");
-        Run mistyped = run("message", "explain", id, "-g", "raeders");
-        assertThat(mistyped.code()).as(mistyped.out()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(mistyped.err()).contains("raeders");
+        run("message explain", id.toLowerCase(Locale.ROOT), "-g", "readers").assertOutContains("readers: acknowledged");
+        run("message explain", id, "-g", "raeders").assertFailed(CliExitCodes.REJECTED, "raeders");
     }
 
     @Test
     void queryByKeyAloneFindsTheMessageAndItsFailureReason() throws IOException {
         await().atMost(Duration.ofSeconds(90))
-                .until(() -> run("raft", "features", "--raise").code() == 0);
-        run("group", "create", "packers", "--attempts", "1").assertSucceeded();
-        run("produce", "sales", "-m", "sold", "-k", "order-378").assertSucceeded();
-        run("consume", "sales", "-g", "books", "-n", "1").assertSucceeded();
-        run("produce", "calls", "-m", "x", "-k", "order-378", "--after", "1h").assertSucceeded();
+                .until(() -> run("raft features --raise").code() == 0);
+        runOk("group create packers --attempts 1");
+        runOk("produce sales -m sold -k order-378");
+        runOk("consume sales -g books -n 1");
+        runOk("produce calls -m x -k order-378 --after 1h");
         for (String key : List.of("order-378", "order-4711", "abroad")) {
-            run("produce", "boxes", "-m", "box", "-k", key).assertSucceeded();
+            runOk("produce boxes -m box -k", key);
         }
         String kind = "java.lang.IllegalArgumentException: no weight: [order-#]";
         try (ArgosyClient client = TestClusters.client(cluster.endpoints())) {
@@ -402,32 +338,27 @@ final class MessageCommandsTest {
             });
             try (packers) {
                 awaitDeadLetters("packers", 3);
-                Run sent = run("dlq", "redrive", "packers", "--where", "DLQ_FAILURE_KIND = '" + kind + "'");
-                assertThat(sent.out()).as(sent.err()).contains("redrove 2 dead-letter messages");
+                run("dlq redrive packers --where", "DLQ_FAILURE_KIND = '" + kind + "'")
+                        .assertOutContains("redrove 2 dead-letter messages");
                 awaitDeadLetters("packers", 5);
             }
         }
 
-        assertThat(run("dlq", "reasons", "packers", "-o", "json").json().get("reasons"))
+        assertThat(run("dlq reasons packers -o json").json().get("reasons"))
                 .extracting(row -> row.get("letters") + " " + row.get("failure").asText())
                 .as("two have failed twice")
                 .containsExactly("2 " + kind, "1 java.lang.IllegalArgumentException: no weight: [abroad]");
-        JsonNode found = run("message", "query", "--key", "order-378", "-o", "json")
-                .json()
-                .get("items");
+        JsonNode found = run("message query --key order-378 -o json").items();
         assertThat(found).extracting(item -> item.get("topic").asText()).containsExactly("boxes", "calls", "sales");
         assertThat(found.at("/0/outcomes/0/failure").asText()).endsWith("no weight: [order-378]");
-        assertThat(run("message", "query", "--key", "order-378").out())
-                .contains(
+        run("message query --key order-378")
+                .assertOutContains(
                         "packers: dead letter 2 times (java.lang.IllegalArgumentException: no weight",
                         "scheduled for",
                         "books: done");
-        assertThat(run("message", "query", "--key", "order-378", "-n", "1", "-o", "jsonl")
-                        .out()
-                        .lines())
-                .hasSize(1);
+        assertThat(run("message query --key order-378 -n 1 -o jsonl").lines()).hasSize(1);
         String history =
-                run("message", "explain", found.at("/0/messageId").asText()).out();
+                run("message explain", found.at("/0/messageId").asText()).out();
         // The history can also have a lease that was released without a failure, which uses up no attempt.
         assertThat(history.lines().filter(line -> line.contains("failed, with no attempts left (java.lang.")))
                 .hasSize(2);
@@ -437,85 +368,77 @@ final class MessageCommandsTest {
                         "Now:",
                         "  packers: moved to the dead-letter queue 2 times (java.lang.IllegalArgumentException: no weight:"
                                 + " [order-378])");
-        assertThat(run("message", "list", "boxes", "-o", "json").out())
-                .as("what went back is as it was, but for the count of its returns")
+        assertThat(run("message list boxes -o json").out())
+                .as("a redriven message is unchanged, except for its redrive count")
                 .contains("DLQ_RETURNS")
                 .doesNotContainPattern("DLQ_(?!RETURNS)");
     }
 
     private void awaitDeadLetters(String group, int count) {
         await().atMost(Duration.ofSeconds(90))
-                .until(() -> run("message", "list", "%DLQ%" + group, "-o", "jsonl")
-                                .out()
-                                .lines()
-                                .count()
-                        == count);
+                .until(() -> run("message list -o jsonl %DLQ%" + group).lines().size() == count);
     }
 
     @Test
     void searchThatCannotMatchAnyMessageIsReported() {
-        run("produce", "finds", "-m", "x", "--key", "a").assertSucceeded();
+        runOk("produce finds -m x --key a");
 
-        Run noKey = run("message", "query", "finds", "--key", "b");
-        Run noId = run("message", "get", "a");
+        Run noKey = run("message query finds --key b");
+        Run noId = run("message get a");
 
-        assertThat(noKey.code()).isZero();
-        assertThat(noKey.err()).contains("no message of finds has this key");
-        assertThat(run("message", "query", "--key", "b").err()).contains("no message of any topic that you may read");
-        assertThat(run("message", "query", "", "--key", "a").code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(noId.code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(noId.err()).contains("'a' is not a message ID").contains("--key");
+        noKey.assertSucceeded().assertErrContains("no message of finds has this key");
+        run("message query --key b").assertErrContains("no message of any topic that you may read");
+        run("message query", "", "--key", "a").assertExitCode(CliExitCodes.REJECTED);
+        noId.assertFailed(CliExitCodes.REJECTED, "'a' is not a message ID", "--key");
         for (Run wrong : List.of(
-                run("message", "query", "finds", "--key", ""),
-                run("message", "get", ""),
-                run("message", "explain", " "),
-                run("message", "list", "finds", "--from", "1h", "--to", "2h"))) {
-            assertThat(wrong.code()).as(wrong.err()).isEqualTo(CliExitCodes.USAGE);
+                run("message query finds --key", ""),
+                run("message get", ""),
+                run("message explain", " "),
+                run("message list finds --from 1h --to 2h"))) {
+            wrong.assertExitCode(CliExitCodes.USAGE);
             assertThat(wrong.out()).isEmpty();
         }
     }
 
     @Test
     void orderedSendToANormalTopicFailsWithAdvice() {
-        run("topic", "create", "plain").assertSucceeded();
+        runOk("topic create plain");
 
-        assertThat(run("produce", "plain", "-m", "x", "--message-group", "a").err())
-                .contains("argosy topic alter --type fifo plain");
+        run("produce plain -m x --message-group a").assertErrContains("argosy topic alter --type fifo plain");
     }
 
     @Test
     void closedPipeIsNotAnErrorButAFullDiskIs() {
-        run("produce", "cut", "--count", "20").assertSucceeded();
+        runOk("produce cut --count 20");
 
-        run(new StandardOutput(new ClosingStream(3), Destination.PIPE), "consume", "cut")
+        run(new StandardOutput(new ClosingStream(3), Destination.PIPE), "consume cut")
                 .assertSucceeded();
-        run(new StandardOutput(new ClosingStream(0), Destination.FILE), "consume", "cut", "-g", "full")
+        run(new StandardOutput(new ClosingStream(0), Destination.FILE), "consume cut -g full")
                 .assertFailed(CliExitCodes.FAILED, "0 messages were written and acknowledged");
     }
 
     @Test
     void creatingAnExistingTopicFailsWithoutIfNotExists() {
-        run("topic", "create", "twice", "--queues", "3").assertSucceeded();
-        assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REJECTED);
+        runOk("topic create twice --queues 3");
+        run("topic create twice").assertExitCode(CliExitCodes.REJECTED);
 
-        Run again = run("topic", "create", "twice", "--queues", "5", "--if-not-exists", "-o", "json");
+        Run again = run("topic create twice --queues 5 --if-not-exists -o json");
 
-        assertThat(again.code()).isZero();
+        again.assertSucceeded();
         assertThat(json(again.out()).findValue("queues").asInt()).isEqualTo(3);
     }
 
     @Test
     @LongRun
     void readerOfAllQueuesAlsoReadsAddedQueues() {
-        run("topic", "create", "grown", "--queues", "1").assertSucceeded();
-        run("produce", "grown", "-m", "before").assertSucceeded();
+        runOk("topic create grown --queues 1");
+        runOk("produce grown -m before");
         StringWriter shown = new StringWriter();
         CompletableFuture<Run> reading = CompletableFuture.supplyAsync(
-                () -> run(new PrintWriter(shown, true), "consume", "grown", "--count", "2", "--idle", "90s"),
-                Background.THREADS);
+                () -> run(new PrintWriter(shown, true), "consume grown --count 2 --idle 90s"), Background.THREADS);
         await().until(() -> shown.toString().contains("before"));
 
-        run("topic", "alter", "grown", "--queues", "+1").assertSucceeded();
+        runOk("topic alter grown --queues +1");
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
             await().until(() -> client.queues("grown").size() == 2);
@@ -530,7 +453,7 @@ final class MessageCommandsTest {
 
     @Test
     void queuesThatEndBeforeTheStartOffsetPrintNothing() {
-        run("topic", "create", "uneven", "--queues", "3").assertSucceeded();
+        runOk("topic create uneven --queues 3");
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build()) {
             await().until(() -> client.queues("uneven").size() == 3);
@@ -544,24 +467,18 @@ final class MessageCommandsTest {
             }
         }
 
-        assertThat(run("consume", "uneven", "--from", "3", "--until-end").out().lines())
+        assertThat(run("consume uneven --from 3 --until-end").lines())
                 .containsExactlyInAnyOrder("1/3  m3", "2/3  m3", "2/4  m4", "2/5  m5", "2/6  m6");
         for (String all : List.of("*", "even || odd")) {
-            assertThat(run("consume", "uneven", "--until-end", "--tag", all)
-                            .out()
-                            .lines())
-                    .hasSize(12);
+            assertThat(run("consume uneven --until-end --tag", all).lines()).hasSize(12);
         }
-        assertThat(run("consume", "uneven", "--until-end", "--tag", "odd", "--queue", "1")
-                        .out()
-                        .lines())
+        assertThat(run("consume uneven --until-end --tag odd --queue 1").lines())
                 .containsExactly("1/1  m1", "1/3  m3");
-        // As scripts say it that are older than --idle.
-        await().untilAsserted(() -> assertThat(run("consume", "uneven", "--from", "5", "--timeout", "300ms")
-                        .out()
-                        .lines())
+        // Scripts that predate --idle use --timeout.
+        await().untilAsserted(() -> assertThat(
+                        run("consume uneven --from 5 --timeout 300ms").lines())
                 .containsExactly("2/5  m5", "2/6  m6"));
-        assertThat(run("consume", "uneven", "--queue", "9").err()).contains("queues 0 to 2");
+        run("consume uneven --queue 9").assertErrContains("queues 0 to 2");
     }
 
     @Test
@@ -571,49 +488,48 @@ final class MessageCommandsTest {
         lines.set(6, "x".repeat(InputLineReader.LINE_BYTES_MAX + 1));
         Files.write(file, lines);
 
-        Run run = run("produce", "late", "-f", file.toString(), "-o", "json");
+        Run run = run("produce late -f", file.toString(), "-o", "json");
 
         run.assertFailed(CliExitCodes.PARTIAL, "1 of 10 messages failed, the first at line 7: ");
         assertThat(run.number("acknowledged")).isEqualTo(9);
         assertThat(run.number("firstFailedLine")).isEqualTo(7);
         assertThat(run.json().get("failedLines").get(0).asText()).isEqualTo("7");
-        assertThat(run("produce", "late", "-f", file.toString(), "--skip-lines", "8", "-o", "json")
+        assertThat(run("produce late -f", file.toString(), "--skip-lines", "8", "-o", "json")
                         .number("sent"))
                 .isEqualTo(2);
     }
 
-    /** To go on from there would send the third one twice. */
+    /** Resuming at the failed line would send the last line twice. */
     @Test
     void oversizedLineDoesNotBlockOtherLines() throws IOException {
         Path file = Files.write(directory.resolve("mixed"), List.of("a", "x".repeat(5 << 20), "", "c"));
 
-        Run sent = run("produce", "mixed", "-f", file.toString());
+        Run sent = run("produce mixed -f", file.toString());
 
-        assertThat(sent.code()).isEqualTo(CliExitCodes.PARTIAL);
+        sent.assertExitCode(CliExitCodes.PARTIAL);
         assertThat(sent.err())
                 .contains("1 of 3 messages failed, the first at line 2")
                 .contains("All other lines were sent; resend only those that failed: 2")
                 .containsPattern("skipped 1 empty line\\b")
                 .doesNotContain("--skip-lines");
-        assertThat(run("consume", "mixed", "--until-end").out().lines()).hasSize(2);
-        Run oneWay = run("produce", "others", "--oneway", "-f", file.toString());
-        assertThat(oneWay.code()).isEqualTo(CliExitCodes.PARTIAL);
+        assertThat(run("consume mixed --until-end").lines()).hasSize(2);
+        Run oneWay = run("produce others --oneway -f", file.toString());
+        oneWay.assertExitCode(CliExitCodes.PARTIAL);
         assertThat(oneWay.out()).startsWith("sent 2 ");
-        assertThat(oneWay.err()).contains("skipped 1 invalid line. The first is line 2: ");
-        run("consume", "mixed", "-g", "few", "-n", "3", "--idle", "1s")
-                .assertFailed(CliExitCodes.PARTIAL, "received 2 of 3 messages");
-        assertThat(run("consume", "mixed", "-n", "1", "--quiet").out().lines()).containsExactly("1 message");
+        oneWay.assertErrContains("skipped 1 invalid line. The first is line 2: ");
+        run("consume mixed -g few -n 3 --idle 1s").assertFailed(CliExitCodes.PARTIAL, "received 2 of 3 messages");
+        assertThat(run("consume mixed -n 1 --quiet").lines()).containsExactly("1 message");
     }
 
     @Test
     void terminalShowsAMessageAsOneEscapedLine() {
         String body = "bell\u0007\nsecond line";
-        run("produce", "escapes", "-m", body).assertSucceeded();
+        runOk("produce escapes -m", body);
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
         ByteArrayOutputStream raw = new ByteArrayOutputStream();
 
-        run(new StandardOutput(shown, Destination.TERMINAL), "consume", "escapes", "--count", "1");
-        run(new StandardOutput(raw, Destination.TERMINAL), "consume", "escapes", "--count", "1", "--raw");
+        run(new StandardOutput(shown, Destination.TERMINAL), "consume escapes --count 1");
+        run(new StandardOutput(raw, Destination.TERMINAL), "consume escapes --count 1 --raw");
 
         assertThat(shown.toString(UTF_8)).endsWith("/0  bell\\u0007\\nsecond line\n");
         assertThat(raw.toString(UTF_8)).endsWith("/0  " + body + "\n");
@@ -621,8 +537,8 @@ final class MessageCommandsTest {
 
     @Test
     void missingTopicIsReported() {
-        for (Run run : List.of(run("consume", "nope"), run("consume", "nope", "-g", "g"))) {
-            assertThat(run.code()).isEqualTo(CliExitCodes.REJECTED);
+        for (Run run : List.of(run("consume nope"), run("consume nope -g g"))) {
+            run.assertExitCode(CliExitCodes.REJECTED);
             assertThat(run.err()).startsWith("argosy: there is no topic nope;");
         }
     }
@@ -639,21 +555,13 @@ final class MessageCommandsTest {
         }
     }
 
-    private Run run(String... args) {
-        return Run.asOperator(cluster, args);
-    }
-
     private Run run(PrintWriter out, String... args) {
-        List<String> words = new ArrayList<>(Arrays.asList(args));
-        words.addAll(List.of(
-                "-e", cluster.endpoints(), "--secret-file", cluster.secretFile().toString()));
         StringWriter err = new StringWriter();
-        String[] line = words.toArray(String[]::new);
-        int code = Run.execute(out, new PrintWriter(err, true), line);
+        int code = Run.execute(out, new PrintWriter(err, true), Run.operatorArgs(cluster, args));
         return new Run(code, "", err.toString());
     }
 
-    /** Takes so many lines, then it is closed like a pipe whose reader has gone. */
+    /** Accepts a given number of lines, and then fails like a pipe whose reader has exited. */
     private static final class ClosingStream extends OutputStream {
         private final ByteArrayOutputStream written = new ByteArrayOutputStream();
         private int linesLeft;

@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a search says of a message. A letter that is sent back comes to all groups of its topic, at another offset. */
+/** The delivery outcomes in search results. A redriven message reaches all consumer groups at a new offset. */
 final class MessageDeliveryOutcomeOutputTest {
 
     private static MessagePlace position(int offset) {
         return MessagePlace.newBuilder().setTopic("orders").setOffset(offset).build();
     }
 
-    /** @param states of group {@code billing}, at each place of the message */
+    /** @param states the state of consumer group {@code billing} at each offset of the message */
     private static ExplainMessageResponse.Builder history(String... states) {
         ExplainMessageResponse.Builder history = ExplainMessageResponse.newBuilder();
         for (int offset = 0; offset < states.length; offset++) {

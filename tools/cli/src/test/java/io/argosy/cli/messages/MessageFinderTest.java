@@ -23,7 +23,7 @@ class MessageFinderTest {
         assertThat(MessageFinder.ids("order-7")).containsExactly("order-7");
     }
 
-    /** For a user without the right to a group, a message that it has consumed has no outcomes either. */
+    /** Outcomes are also missing if the user has no permission on the consumer group that read the message. */
     @Test
     void messageWithoutOutcomesIsNotShownAsUnread() {
         DisplayMessage found = DisplayMessage.of(

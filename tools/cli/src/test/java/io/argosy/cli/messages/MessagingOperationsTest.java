@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
@@ -17,11 +18,8 @@ import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.PushConsumer;
 import io.argosy.client.TransactionDecision;
-import io.argosy.embedded.DevCluster;
-import io.argosy.embedded.DevPorts;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -32,42 +30,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Operators see and change what waits, fails and grows, while clients work. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class MessagingOperationsTest {
+/** Inspects and changes transactions, delayed messages, failing messages and queues while clients run. */
+final class MessagingOperationsTest extends ClusterPerClass {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** Without news from the servers a client looks for new queues after half a minute. */
+    /** Shorter than the 30 seconds after which a client refreshes its routes without a notification. */
     private static final Duration ROUTE_UPDATE_TIMEOUT = Duration.ofSeconds(15);
-
-    @TempDir
-    private static Path directory;
-
-    private DevCluster cluster;
-    private ArgosyClient client;
-
-    @BeforeAll
-    void start() {
-        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
-        client = TestClusters.client(cluster.endpoints());
-    }
-
-    @AfterAll
-    void stop() {
-        client.close();
-        cluster.close();
-    }
-
-    private Run run(String... args) {
-        return Run.asOperator(cluster, args);
-    }
 
     private static Message message(String topic, String body) {
         return Message.of(topic, body.getBytes(UTF_8));
@@ -75,7 +46,7 @@ final class MessagingOperationsTest {
 
     private List<JsonNode> openTransactions(String topic) throws IOException {
         List<JsonNode> open = new ArrayList<>();
-        run("txn", "list", "-o", "json").json().get("items").forEach(open::add);
+        run("txn list -o json").items().forEach(open::add);
         open.removeIf(transaction -> !transaction.get("topic").asText().equals(topic));
         return open;
     }
@@ -100,17 +71,17 @@ final class MessagingOperationsTest {
             assertThat(transaction.get("nextCheckMillis").asLong()).isPositive();
         });
         assertThat(open.get(0).at("/keys/0").asText()).isEqualTo("order-9000");
-        assertThat(run("txn", "list").out()).contains("order-9000");
-        run("txn", "commit", open.get(0).get("transactionId").asText()).assertSucceeded();
+        run("txn list").assertOutContains("order-9000");
+        runOk("txn commit", open.get(0).get("transactionId").asText());
         String second = open.get(1).get("transactionId").asText();
-        run("txn", "rollback", second).assertSucceeded();
+        runOk("txn rollback", second);
         assertThat(openTransactions("invoices")).isEmpty();
         assertThat(consumeAll("invoices")).contains("paid").doesNotContain("cancelled");
-        assertThat(run("txn", "commit", second).err()).contains("rolled back already");
+        run("txn commit", second).assertErrContains("rolled back already");
     }
 
     @Test
-    @SuppressWarnings("try") // It works by itself until it is closed.
+    @SuppressWarnings("try") // The resource works in the background.
     void transactionCheckGoesToAnotherProducerOfTheTopic() throws IOException {
         try (Producer other = client.producer()
                 .transactionChecker(message -> TransactionDecision.COMMIT, "refunds")
@@ -130,35 +101,31 @@ final class MessagingOperationsTest {
         String tomorrow = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mmX", Locale.ROOT)
                 .format(OffsetDateTime.now(ZoneOffset.UTC).plusDays(1));
         for (String order : List.of("order-42", "order-43")) {
-            run("produce", "calls", "-m", order, "--key", order, "--at", tomorrow)
-                    .assertSucceeded();
+            runOk("produce calls -m", order, "--key", order, "--at", tomorrow);
         }
 
-        JsonNode found = run("timer", "list", "calls", "--key", "order-42", "-o", "json")
-                .json()
-                .get("items");
+        JsonNode found = run("timer list calls --key order-42 -o json").items();
 
         assertThat(found).hasSize(1);
         assertThat(found.get(0).get("keys").get(0).asText()).isEqualTo("order-42");
-        assertThat(run("timer", "histogram", "--per", "1h", "--count", "30", "-o", "json")
-                        .number("all"))
+        assertThat(run("timer histogram --per 1h --count 30 -o json").number("all"))
                 .isGreaterThanOrEqualTo(2);
     }
 
     @Test
     void topicDeletionReportsPendingMessages() throws IOException {
-        run("topic", "create", "plans").assertSucceeded();
+        runOk("topic create plans");
         for (int i = 0; i < 3; i++) {
-            run("produce", "plans", "-m", "x", "--after", "1h").assertSucceeded();
+            runOk("produce plans -m x --after 1h");
         }
-        Run recalled = run("produce", "plans", "-m", "x", "--after", "1h", "-o", "json");
-        run("timer", "recall", recalled.text("recallHandle")).assertSucceeded();
+        Run recalled = run("produce plans -m x --after 1h -o json");
+        runOk("timer recall", recalled.text("recallHandle"));
         try (Producer producer = client.producer().build()) {
             producer.sendInTransaction(message("plans", "perhaps"));
         }
 
-        Run asked = run("topic", "delete", "plans");
-        Run deleted = run("topic", "delete", "plans", "--yes", "-o", "json");
+        Run asked = run("topic delete plans");
+        Run deleted = run("topic delete plans --yes -o json");
 
         asked.assertFailed(
                 CliExitCodes.USAGE,
@@ -167,18 +134,17 @@ final class MessagingOperationsTest {
         assertThat(deleted.number("openTransactions")).isEqualTo(1);
     }
 
-    /** Recalled messages are remembered with their time, and open transactions wait for none. */
+    /** Recalled messages keep their delivery time, and open transactions have none. */
     @Test
     void histogramBucketsSumToTheTotal() throws IOException {
-        Run recalled = run("produce", "slots", "-m", "x", "--after", "1h", "-o", "json");
-        run("timer", "recall", recalled.text("recallHandle")).assertSucceeded();
-        run("produce", "slots", "-m", "x", "--after", "3d").assertSucceeded();
+        Run recalled = run("produce slots -m x --after 1h -o json");
+        runOk("timer recall", recalled.text("recallHandle"));
+        runOk("produce slots -m x --after 3d");
         try (Producer producer = client.producer().build()) {
             producer.sendInTransaction(message("slots", "perhaps"));
         }
 
-        JsonNode histogram = run("timer", "histogram", "--per", "1h", "--count", "48", "-o", "json")
-                .json();
+        JsonNode histogram = run("timer histogram --per 1h --count 48 -o json").json();
 
         long sum = histogram.get("later").asLong();
         for (JsonNode line : histogram.get("counts")) {
@@ -187,15 +153,15 @@ final class MessagingOperationsTest {
         }
         assertThat(histogram.get("later").asLong()).isPositive();
         assertThat(histogram.get("all").asLong()).isEqualTo(sum);
-        assertThat(run("timer", "list", "-o", "json").json().get("items")).hasSize((int) sum);
+        assertThat(run("timer list -o json").items()).hasSize((int) sum);
     }
 
     @Test
     @LongRun
     void runningClientsUseAddedQueues() {
-        run("topic", "create", "growing", "--queues", "2").assertSucceeded();
+        runOk("topic create growing --queues 2");
         Set<String> read = new HashSet<>();
-        // Each learns by itself.
+        // A separate client, so that the consumer must discover the new queues itself.
         try (ArgosyClient reading = TestClusters.client(cluster.endpoints());
                 PullConsumer consumer = reading.pullConsumer("readers").build();
                 Producer producer = client.producer().build()) {
@@ -203,7 +169,7 @@ final class MessagingOperationsTest {
             consumer.assignTopic("growing");
             producer.send(message("growing", "before"));
 
-            run("topic", "alter", "growing", "--queues", "+3").assertSucceeded();
+            runOk("topic alter growing --queues +3");
             await().atMost(ROUTE_UPDATE_TIMEOUT).until(() -> {
                 producer.send(message("growing", "meanwhile"));
                 return client.queues("growing").size() == 5;
@@ -220,10 +186,10 @@ final class MessagingOperationsTest {
     }
 
     @Test
-    @SuppressWarnings("try") // It works by itself until it is closed.
+    @SuppressWarnings("try") // The resource works in the background.
     void messagesThatFailAreShownWithTheirAttempts() throws IOException {
-        run("topic", "create", "steps", "--type", "fifo").assertSucceeded();
-        run("group", "create", "stuck", "--delays", "1s", "--attempts", "1000").assertSucceeded();
+        runOk("topic create steps --type fifo");
+        runOk("group create stuck --delays 1s --attempts 1000");
         try (Producer producer = client.producer().build();
                 PushConsumer unused = pushConsumer(client, "stuck", "steps", message -> ConsumeResult.FAILURE)) {
             producer.send(Message.builder("steps", "poison".getBytes(UTF_8))
@@ -232,47 +198,45 @@ final class MessagingOperationsTest {
                     .build());
 
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                JsonNode failing =
-                        run("group", "describe", "stuck", "-o", "json").json().findPath("failing");
+                JsonNode failing = run("group describe stuck -o json").json().findPath("failing");
                 assertThat(failing).hasSize(1);
                 assertThat(failing.get(0).get("attempts").asInt()).isGreaterThan(1);
                 assertThat(failing.at("/0/keys/0").asText()).isEqualTo("step-1");
             });
-            assertThat(run("cluster", "status").out()).contains("consumer group stuck: 1 message of steps has failed");
-            assertThat(run("group", "describe", "stuck").out()).contains("each blocks its message group");
+            run("cluster status").assertOutContains("consumer group stuck: 1 message of steps has failed");
+            run("group describe stuck").assertOutContains("each blocks its message group");
         }
     }
 
     @Test
-    @SuppressWarnings("try") // It works by itself until it is closed.
+    @SuppressWarnings("try") // The resource works in the background.
     void rejectedFilterIsShownWithItsReason() throws IOException {
-        run("topic", "create", "offers").assertSucceeded();
+        runOk("topic create offers");
         try (PushConsumer unused = client.pushConsumer("buyers")
                 .subscribe("offers", Filter.sql("price > 100 region = 'eu'"))
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build()) {
 
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                JsonNode rejected =
-                        run("group", "describe", "buyers", "-o", "json").json().findPath("refusedFilters");
+                JsonNode rejected = run("group describe buyers -o json").json().findPath("refusedFilters");
                 assertThat(rejected).hasSize(1);
                 assertThat(rejected.get(0).get("topic").asText()).isEqualTo("offers");
                 assertThat(rejected.get(0).get("expression").asText()).isEqualTo("price > 100 region = 'eu'");
                 assertThat(rejected.get(0).get("reason").asText()).startsWith("expected AND, OR or the end");
             });
-            assertThat(run("group", "describe", "buyers").out())
-                    .contains(
+            run("group describe buyers")
+                    .assertOutContains(
                             "!! topic offers: client ",
                             "receives nothing, because its filter was rejected: SQL price > 100");
         }
     }
 
-    /** A message group stands still because of its first message, and goes on once that is out of the way. */
+    /** The first message blocks its message group until it is moved. */
     @Test
-    @SuppressWarnings("try") // It works by itself until it is closed.
+    @SuppressWarnings("try") // The resource works in the background.
     void messageIsMovedToTheDlqAndRedrivenLater() throws IOException {
-        run("topic", "create", "parcels", "--type", "fifo", "--queues", "1").assertSucceeded();
-        run("group", "create", "couriers", "--delays", "1h").assertSucceeded();
+        runOk("topic create parcels --type fifo --queues 1");
+        runOk("group create couriers --delays 1h");
         Set<String> delivered = ConcurrentHashMap.newKeySet();
         Set<String> rejected = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer().build();
@@ -292,13 +256,10 @@ final class MessagingOperationsTest {
             await().atMost(TIMEOUT).until(() -> rejected.contains("poison"));
             assertThat(delivered).isEmpty();
 
-            Run moved = run("dlq", "move", "couriers", "parcels", "0", "0");
-
-            assertThat(moved.code()).as(moved.err()).isZero();
-            assertThat(moved.out())
-                    .contains("is now in the dead-letter queue of couriers", "message group van-7 resumes");
+            runOk("dlq move couriers parcels 0 0")
+                    .assertOutContains("is now in the dead-letter queue of couriers", "message group van-7 resumes");
             await().atMost(TIMEOUT).until(() -> delivered.contains("good"));
-            JsonNode counted = run("dlq", "reasons", "couriers", "-o", "json").json();
+            JsonNode counted = run("dlq reasons couriers -o json").json();
             assertThat(counted.get("lookedAt").asLong()).isEqualTo(1);
             assertThat(counted.get("letters").asLong()).isEqualTo(1);
             assertThat(counted.get("reasons")).singleElement().satisfies(reason -> {
@@ -306,18 +267,15 @@ final class MessagingOperationsTest {
                 assertThat(reason.get("letters").asLong()).isEqualTo(1);
                 assertThat(reason.get("first")).isEqualTo(reason.get("last"));
             });
-            assertThat(run("dlq", "reasons", "couriers").out()).contains("looked at 1 of 1 dead letters of couriers");
-            assertThat(run("dlq", "move", "couriers", "parcels", "0", "0", "-o", "json")
-                            .code())
-                    .isEqualTo(CliExitCodes.REJECTED);
+            run("dlq reasons couriers").assertOutContains("looked at 1 of 1 dead letters of couriers");
+            run("dlq move couriers parcels 0 0 -o json").assertExitCode(CliExitCodes.REJECTED);
             String where = "DLQ_ORIGIN_TOPIC = 'parcels'";
-            assertThat(run("dlq", "redrive", "couriers", "--dry-run", "--where", "NOT (" + where + ")", "-o", "json")
+            assertThat(run("dlq redrive couriers --dry-run --where", "NOT (" + where + ")", "-o", "json")
                             .number("messages"))
                     .isZero();
-            assertThat(run("dlq", "redrive", "couriers", "--dry-run", "--where", where)
-                            .out())
-                    .contains("would redrive 1 dead-letter message of");
-            assertThat(run("dlq", "redrive", "couriers").out()).contains("redrove 1 dead-letter message of");
+            run("dlq redrive couriers --dry-run --where", where)
+                    .assertOutContains("would redrive 1 dead-letter message of");
+            run("dlq redrive couriers").assertOutContains("redrove 1 dead-letter message of");
             await().atMost(TIMEOUT).until(() -> delivered.contains("poison"));
         }
     }

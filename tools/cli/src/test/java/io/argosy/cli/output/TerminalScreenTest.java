@@ -23,7 +23,7 @@ final class TerminalScreenTest {
         assertThat(render(24, "one\ntwo\n").lines()).containsExactly("<top>one", "two", "<end>");
     }
 
-    /** Else the terminal would scroll, and its first lines say most. */
+    /** Otherwise the most important lines, which come first, would scroll away. */
     @Test
     void linesThatDoNotFitAreCounted() {
         assertThat(render(4, "1\n2\n3\n4\n5\n").lines())

@@ -26,7 +26,7 @@ final class TerminalTableTest {
             new Heading("GROUP", ColumnLayout.PLAIN.dropOrder(1)),
             new Heading("LAG", ColumnLayout.PLAIN));
 
-    /** Of all commands, by the class that has it. */
+    /** Returns the columns of every table, by the field that declares it. */
     private static Map<String, List<Heading>> tables() throws IOException, ReflectiveOperationException {
         Map<String, List<Heading>> tables = new TreeMap<>();
         try (Stream<Path> cli = Files.walk(Path.of("target/classes"));
@@ -46,7 +46,7 @@ final class TerminalTableTest {
                 }
             }
         }
-        tables.values().removeIf(List::isEmpty); // That is JSON alone.
+        tables.values().removeIf(List::isEmpty); // JSON-only output.
         assertThat(tables).hasSizeGreaterThan(20);
         return tables;
     }
@@ -90,7 +90,7 @@ final class TerminalTableTest {
     private static final String ID = "0127C4A6B8863C1F7D0B3B50CE02289AFB";
     private static final String HANDLE = "AQAAAAcAAAGim1_0IgAA".repeat(6);
 
-    /** As long as it is in real clusters. */
+    /** Returns a value of realistic length. */
     private static String cell(Heading heading) {
         String title = heading.title();
         if (heading.layout().handle()) {
@@ -112,7 +112,7 @@ final class TerminalTableTest {
         };
     }
 
-    /** Names, ids and handles are there to be copied. */
+    /** Users copy names, IDs and handles. */
     @Test
     void noTableWrapsNamesIdsOrHandles() throws IOException, ReflectiveOperationException {
         for (Map.Entry<String, List<Heading>> entry : tables().entrySet()) {
@@ -240,7 +240,7 @@ final class TerminalTableTest {
                 .contains("注文サービス注文サービス注文サービス");
     }
 
-    /** With the square of the rows this is more than an hour. */
+    /** Quadratic time would be more than an hour. */
     @Test
     void renderingTimeIsLinearInRowCount() {
         List<List<String>> rows = IntStream.range(0, 50_000)

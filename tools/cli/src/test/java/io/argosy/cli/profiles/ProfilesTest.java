@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** No command here connects to anything: {@code profile show} says where one would go. */
+/** No command here connects to a cluster: {@code profile show} prints the options that a command would use. */
 final class ProfilesTest {
 
     private static final String DEFAULT_ENDPOINT = "127.0.0.1:8081";
@@ -57,18 +57,18 @@ final class ProfilesTest {
     void profileIsCreatedSelectedListedAndRemoved() throws IOException {
         Path secret = Files.writeString(home.resolve("a \"b\": #密钥"), "the-secret-itself");
 
-        run("profile", "create", "prod", "-e", "[::1]:1,b:2", "--secret-file", secret.toString(), "--tls")
+        run("profile create prod -e [::1]:1,b:2 --secret-file", secret.toString(), "--tls")
                 .assertSucceeded();
         assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT_ENDPOINT));
-        run("profile", "use", "prod");
+        run("profile use prod");
 
         assertThat(options())
                 .isEqualTo(Map.of("endpoints", "[::1]:1,b:2", "secret-file", secret.toString(), "tls", "true"));
         assertThat(file("prod")).content(UTF_8).doesNotContain("the-secret-itself");
-        assertThat(run("profile", "list").out()).containsPattern("prod +yes +saved");
-        assertThat(run("profile", "create", "prod", "-e", "c:3").err()).contains("exists");
+        assertThat(run("profile list").out()).containsPattern("prod +yes +saved");
+        run("profile create prod -e c:3").assertErrContains("exists");
 
-        run("profile", "remove", "prod");
+        run("profile remove prod");
 
         assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT_ENDPOINT));
         assertThat(secret).exists();
@@ -77,19 +77,17 @@ final class ProfilesTest {
     @Test
     void alterAddsAnOptionWithoutInheritingFromOtherProfilesOrTheEnvironment() throws IOException {
         String secret = Files.writeString(home.resolve("secret"), "s").toString();
-        run("tls", "init", "--hosts=a", "--out=" + home);
+        run("tls init --hosts=a", "--out=" + home);
         String ca = home.resolve("authority.pem").toString();
         save("prod", "endpoints: prod:1\nsecret-file: ~/secret\ntls-insecure: true\n");
         saveAndSelect("test", "endpoints: test:1\nuser: anna\nuser-secret-file: u\n");
         environment.put("ARGOSY_SECRET_FILE", "/variable");
 
-        assertThat(run("profile", "create", "prod", "--tls-ca", ca).err()).contains("argosy profile alter prod");
-        assertThat(run("profile", "alter", "prod", "--tls-ca", ca).err()).contains("removed --tls-insecure");
-        assertThat(run("profile", "alter", "prod", "--tls-ca", home + "/authority.key")
-                        .err())
-                .contains("there is no certificate in");
-        assertThat(run("profile", "alter", "prod", "--user", "bob").err()).contains("must be used together");
-        assertThat(run("profile", "alter", "typo", "--tls").code()).isNotZero();
+        run("profile create prod --tls-ca", ca).assertErrContains("argosy profile alter prod");
+        run("profile alter prod --tls-ca", ca).assertErrContains("removed --tls-insecure");
+        run("profile alter prod --tls-ca", home + "/authority.key").assertErrContains("there is no certificate in");
+        run("profile alter prod --user bob").assertErrContains("must be used together");
+        assertThat(run("profile alter typo --tls").code()).isNotZero();
 
         assertThat(options("--profile", "prod"))
                 .isEqualTo(Map.of("endpoints", "prod:1", "secret-file", secret, "tls-ca", ca));
@@ -103,7 +101,7 @@ final class ProfilesTest {
         environment.put("ARGOSY_SECRET_FILE", "/variable");
         assertThat(options()).isEqualTo(Map.of("endpoints", "prod:1", "secret-file", "/variable"));
         assertThat(options("--secret-file", "/option")).containsEntry("secret-file", "/option");
-        assertThat(run("profile", "show").out()).contains("profile prod", "ARGOSY_SECRET_FILE");
+        run("profile show").assertOutContains("profile prod", "ARGOSY_SECRET_FILE");
     }
 
     @Test
@@ -113,12 +111,12 @@ final class ProfilesTest {
         Map<String, String> other = Map.of("endpoints", "other:1");
 
         assertThat(options("-e", "other:1")).isEqualTo(other);
-        assertThat(run("-e", "other:1", "profile", "show").out()).doesNotContain("prod");
-        assertThat(run("raft", "bootstrap", "--admin", "other:3").err()).contains("requires the cluster secret");
+        assertThat(run("-e other:1 profile show").out()).doesNotContain("prod");
+        run("raft bootstrap --admin other:3").assertErrContains("requires the cluster secret");
         assertThat(options("-e", "other:1", "--profile", "prod")).containsEntry("user", "anna");
         environment.put("ARGOSY_ENDPOINTS", "other:1");
         assertThat(options()).isEqualTo(other);
-        assertThat(run("profile", "use", "prod").err()).contains("unset ARGOSY_ENDPOINTS");
+        run("profile use prod").assertErrContains("unset ARGOSY_ENDPOINTS");
     }
 
     @Test
@@ -127,7 +125,7 @@ final class ProfilesTest {
         environment.putAll(Map.of("ARGOSY_ENDPOINTS", "prod:1", "ARGOSY_SECRET_FILE", "/prod", "ARGOSY_TLS", "true"));
 
         assertThat(options("--profile", "test")).isEqualTo(Map.of("endpoints", "test:1"));
-        assertThat(run("--profile", "test", "profile", "show").out()).doesNotContain("prod");
+        assertThat(run("--profile test profile show").out()).doesNotContain("prod");
     }
 
     @Test
@@ -164,7 +162,7 @@ final class ProfilesTest {
         assertThat(ConnectionOptionDefaults.ofCommand(line.getCommandSpec()).of("endpoints"))
                 .contains("prod:1");
 
-        assertThat(Run.of("profile", "list").err()).contains("no directory for profiles");
+        Run.of("profile list").assertErrContains("no directory for profiles");
     }
 
     @Test
@@ -172,8 +170,7 @@ final class ProfilesTest {
         saveAndSelect("prod", "endpoints: prod:1\n");
 
         for (String line : List.of("topic delete t", "group delete g", "group forget g t", "user delete u")) {
-            assertThat(run(line.split(" ", -1)).err())
-                    .contains("add --yes to confirm this for the cluster at prod:1 (profile prod)");
+            run(line).assertErrContains("add --yes to confirm this for the cluster at prod:1 (profile prod)");
         }
     }
 
@@ -201,23 +198,23 @@ final class ProfilesTest {
 
         for (String text : List.of("", "[", "endpoints: a:b", "endpoints: a\ntls: yes", "endpoints: a\nsecret: hush")) {
             save("prod", text);
-            Run shown = run("profile", "show");
+            Run shown = run("profile show");
 
             assertThat(shown.code()).as(text).isEqualTo(2);
             assertThat(shown.err()).contains(file("prod").toString()).doesNotContain("hush");
-            assertThat(run("profile", "list").out()).contains("not valid");
+            run("profile list").assertOutContains("not valid");
             assertThat(options("-e", "other:1")).containsEntry("endpoints", "other:1");
         }
         Files.delete(file("prod"));
-        assertThat(run("profile", "show").err()).contains("there is no profile 'prod'");
-        run("profile", "use", "none");
+        run("profile show").assertErrContains("there is no profile 'prod'");
+        run("profile use none");
         assertThat(endpoints()).isEqualTo(DEFAULT_ENDPOINT);
     }
 
     @Test
     void invalidProfileIsNotSaved() {
         for (String words : List.of("../up", "none", "a -e a:b", "a --secret-file hush", "a --user anna")) {
-            Run made = run(("profile create " + words).split(" ", -1));
+            Run made = run("profile create " + words);
 
             assertThat(made.code()).as(words).isEqualTo(2);
             assertThat(made.err()).doesNotContain("hush");
@@ -242,8 +239,8 @@ final class ProfilesTest {
 
         killProcesses();
         assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT_ENDPOINT));
-        assertThat(run("profile", "show", "--profile", "dev").err()).contains("is not running");
-        assertThat(run("profile", "list").out()).containsPattern("dev +ended");
+        run("profile show --profile dev").assertErrContains("is not running");
+        assertThat(run("profile list").out()).containsPattern("dev +ended");
 
         start("local", "b:1", false);
         assertThat(endpoints()).isEqualTo("b:1");
@@ -251,12 +248,12 @@ final class ProfilesTest {
 
     @Test
     void adminCommandSaysThatTheLocalClusterHasStopped() throws Exception {
-        assertThat(run("topic", "list").err()).contains("--secret-file", "run 'argosy dev'");
+        run("topic list").assertErrContains("--secret-file", "run 'argosy dev'");
         start("dev", "a:1", false);
         killProcesses();
 
-        assertThat(run("topic", "list").err()).contains("no cluster is running for profile 'dev'");
-        assertThat(run("topic", "list", "-e", "b:1").err()).contains("requires the cluster secret or a user");
+        run("topic list").assertErrContains("no cluster is running for profile 'dev'");
+        run("topic list -e b:1").assertErrContains("requires the cluster secret or a user");
     }
 
     @Test
@@ -265,15 +262,11 @@ final class ProfilesTest {
         save("staging", "endpoints: staging:1");
 
         for (String line : List.of("--profile", "topic list --profile", "profile use", "bench produce --profile")) {
-            assertThat(run(("generate-completion --names -- " + line).split(" ", -1))
-                            .out()
-                            .lines())
+            assertThat(run("generate-completion --names -- " + line).lines())
                     .as(line)
                     .containsExactly("prod", "staging");
         }
-        assertThat(run("generate-completion", "--names", "--", "profile", "create")
-                        .out())
-                .isEmpty();
+        assertThat(run("generate-completion --names -- profile create").out()).isEmpty();
     }
 
     @Test
@@ -306,9 +299,9 @@ final class ProfilesTest {
     void newClusterReplacesAStoppedClustersProfileButNoUserProfile() throws Exception {
         save("dev", "endpoints: mine:1\n");
         assertThat(start("dev", "a:1", true)).isEqualTo("dev-2");
-        run("profile", "use", "dev-2");
+        run("profile use dev-2");
         killProcesses();
-        assertThat(run("profile", "show").code()).isEqualTo(3);
+        run("profile show").assertExitCode(3);
 
         start("local", "b:1", true);
 
@@ -317,7 +310,7 @@ final class ProfilesTest {
         assertThat(file("dev")).hasContent("endpoints: mine:1\n");
     }
 
-    /** As {@code cluster.sh} does, with a process that only has the words of a server. */
+    /** Registers a local cluster as {@code cluster.sh} does. Its process only has the arguments of a server. */
     private String start(String name, String endpoints, boolean defaultIsTaken) throws IOException {
         Path directory = Files.createDirectory(home.resolve("data" + processes.size()));
         Process process = new ProcessBuilder("sh", "-c", "read line", "--config", directory + "/namesrv.yaml").start();
@@ -340,19 +333,18 @@ final class ProfilesTest {
 
     private void saveAndSelect(String name, String text) throws IOException {
         save(name, text);
-        assertThat(run("profile", "use", name).err()).isEmpty();
+        assertThat(run("profile use", name).err()).isEmpty();
     }
 
     private String endpoints() throws IOException {
         return options().getOrDefault("endpoints", "");
     }
 
-    /** What a command with these words would use. */
+    /** Returns the connection options that a command with these arguments would use. */
     private Map<String, String> options(String... words) throws IOException {
-        List<String> all = new ArrayList<>(List.of("profile", "show", "-o", "json"));
-        all.addAll(List.of(words));
         Map<String, String> options = new HashMap<>();
-        for (JsonNode item : run(all.toArray(String[]::new)).json().get("items")) {
+        for (JsonNode item :
+                run(Run.concat(Run.words("profile show -o json"), words)).items()) {
             options.put(item.get("option").asText(), item.get("value").asText());
         }
         return options;
@@ -366,7 +358,8 @@ final class ProfilesTest {
         return cliEnvironment().requireProfiles();
     }
 
-    private Run run(String... words) {
+    private Run run(String... args) {
+        String[] words = Run.words(args);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int code = ArgosyMain.commandLineFor(words, cliEnvironment())

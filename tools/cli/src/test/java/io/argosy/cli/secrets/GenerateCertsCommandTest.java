@@ -39,12 +39,12 @@ final class GenerateCertsCommandTest {
     void singleCaSignsAllCertificatesAndIsKeptWhenTheyAreRegenerated() throws Exception {
         String out = "--out=" + directory;
 
-        assertThat(run(CliExitCodes.OK, "tls", "init", "--hosts=a,10.0.0.7", out))
+        assertThat(run(CliExitCodes.OK, "tls init --hosts=a,10.0.0.7", out))
                 .contains(directory.resolve("server-a.pem") + " to /etc/argosy/server.pem on a")
                 .containsOnlyOnce("tlsCertificate: /etc/argosy/server.pem");
         X509Certificate authority = certificate("authority");
-        run(CliExitCodes.OK, "tls", "init", "--hosts=b", "--days=3", out);
-        run(CliExitCodes.OK, "tls", "client", "shop", out);
+        run(CliExitCodes.OK, "tls init --hosts=b --days=3", out);
+        run(CliExitCodes.OK, "tls client shop", out);
 
         for (String name : new String[] {"server-a", "server-10.0.0.7", "server-b", "user-shop"}) {
             certificate(name).verify(authority.getPublicKey());
@@ -57,7 +57,7 @@ final class GenerateCertsCommandTest {
 
     @Test
     void oneCertificateCanHaveSeveralNames() throws Exception {
-        run(CliExitCodes.OK, "tls", "init", "--hosts=a+mq.example.com+10.0.0.7,b", "--out=" + directory);
+        run(CliExitCodes.OK, "tls init --hosts=a+mq.example.com+10.0.0.7,b", "--out=" + directory);
 
         assertThat(certificate("server-a").getSubjectAlternativeNames())
                 .extracting(name -> name.get(1).toString())
@@ -66,9 +66,8 @@ final class GenerateCertsCommandTest {
 
     @Test
     void outputCanBeAppendedToTheConfigGeneratedByClusterInit() throws Exception {
-        run(CliExitCodes.OK, "cluster", "init", "--hosts=a,b,c", "--out=" + directory);
-        String settings =
-                run(CliExitCodes.OK, "tls", "init", "--hosts=a,b,c", "--config-dir=/mq", "--out=" + directory);
+        run(CliExitCodes.OK, "cluster init --hosts=a,b,c", "--out=" + directory);
+        String settings = run(CliExitCodes.OK, "tls init --hosts=a,b,c --config-dir=/mq", "--out=" + directory);
 
         Path file = Files.writeString(directory.resolve("broker-g1.yaml"), settings, StandardOpenOption.APPEND);
 
@@ -81,17 +80,14 @@ final class GenerateCertsCommandTest {
     void failureToGenerateIsExplained() {
         String out = "--out=" + directory;
 
-        assertThat(run(CliExitCodes.USAGE, "tls", "client", "shop", out))
-                .contains("create the CA with 'argosy tls init'");
-        assertThat(run(CliExitCodes.USAGE, "tls", "client", "a/b", out)).contains("not a valid user name");
-        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a/b", out))
+        assertThat(run(CliExitCodes.USAGE, "tls client shop", out)).contains("create the CA with 'argosy tls init'");
+        assertThat(run(CliExitCodes.USAGE, "tls client a/b", out)).contains("not a valid user name");
+        assertThat(run(CliExitCodes.USAGE, "tls init --hosts=a/b", out))
                 .contains("not a valid host name or IP address");
-        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a", "--days=0", out))
-                .contains("--days must be from 1 to");
-        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a+", out)).contains("'' is not a valid host");
-        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=mq+a,mq+b", out))
-                .contains("own name first");
-        assertThat(run(CliExitCodes.USAGE, "tls", "init", "--hosts=a", "--config-dir=etc", out))
+        assertThat(run(CliExitCodes.USAGE, "tls init --hosts=a --days=0", out)).contains("--days must be from 1 to");
+        assertThat(run(CliExitCodes.USAGE, "tls init --hosts=a+", out)).contains("'' is not a valid host");
+        assertThat(run(CliExitCodes.USAGE, "tls init --hosts=mq+a,mq+b", out)).contains("own name first");
+        assertThat(run(CliExitCodes.USAGE, "tls init --hosts=a --config-dir=etc", out))
                 .contains("absolute");
         assertThat(directory).isEmptyDirectory();
     }

@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.admin.CliExitCodes;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
-import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.Message;
@@ -34,34 +34,16 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The client and the commands against a real cluster in this process. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class DevClusterTest {
+final class DevClusterTest extends ClusterPerClass {
 
-    @TempDir
-    private static Path directory;
-
-    private DevCluster cluster;
-    private ArgosyClient client;
-
-    @BeforeAll
-    void start() {
-        // As in a container.
-        cluster = TestClusters.awaitReadyOrClose(DevCluster.startOnFreePorts(
+    /** Listens on all interfaces, as in a container. */
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.awaitReadyOrClose(DevCluster.startOnFreePorts(
                 directory, UnaryOperator.identity(), DevCluster.Hosts.of("0.0.0.0", null), FatalErrorHandler.HALT));
-        client = TestClusters.client(cluster.endpoints());
-    }
-
-    @AfterAll
-    void stop() {
-        client.close();
-        cluster.close();
     }
 
     @Test
@@ -152,10 +134,9 @@ final class DevClusterTest {
 
     @Test
     void argosyClientGetsLargerBatchesThanOtherClients() {
-        run("topic", "create", "bulk", "--queues", "1").assertSucceeded();
-        run("produce", "bulk", "--count", "100").assertSucceeded();
-        try (SimpleConsumer consumer =
-                client.simpleConsumer("bulk-readers").subscribe("bulk").build()) {
+        runOk("topic create bulk --queues 1");
+        runOk("produce bulk --count 100");
+        try (SimpleConsumer consumer = simpleConsumer(client, "bulk-readers", "bulk")) {
             List<ReceivedMessage> messages = consumer.receive(100, Duration.ofSeconds(30));
             consumer.ack(messages);
 
@@ -165,56 +146,45 @@ final class DevClusterTest {
 
     @Test
     void basicCliCommandsWorkEndToEnd() throws IOException {
-        assertThat(run("topic", "create", "orders", "--queues", "4", "-o", "json")
-                        .number("queues"))
+        assertThat(run("topic create orders --queues 4 -o json").number("queues"))
                 .isEqualTo(4);
-        assertThat(run("topic", "create", "orders").code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run("produce", "orders", "-m", "hello", "-k", "k1", "-t", "a", "-o", "json")
-                        .text("messageId"))
+        run("topic create orders").assertExitCode(CliExitCodes.REJECTED);
+        assertThat(run("produce orders -m hello -k k1 -t a -o json").text("messageId"))
                 .hasSize(34);
-        assertThat(run("produce", "orders", "--count", "1000", "--size", "200", "-o", "json")
-                        .number("acknowledged"))
+        assertThat(run("produce orders --count 1000 --size 200 -o json").number("acknowledged"))
                 .isEqualTo(1000);
-        assertThat(run("produce", "orders", "-m", "no answer wanted", "--oneway", "-o", "json")
+        assertThat(run("produce orders -m", "no answer wanted", "--oneway", "-o", "json")
                         .number("sent"))
                 .isEqualTo(1);
-        Run consumed = run("consume", "orders", "--group", "me", "--count", "1002", "-o", "jsonl");
-        assertThat(consumed.code()).isZero();
-        assertThat(consumed.out().lines()).hasSize(1002);
-        await().untilAsserted(() -> assertThat(run("consume", "orders", "--count", "2000", "--timeout", "1s")
-                        .out())
-                .contains("hello", "no answer wanted"));
-        assertThat(run("topic", "list", "-o", "json").out()).contains("orders");
-        assertThat(run("topic", "describe", "orders", "-o", "json")
-                        .json()
-                        .get("queueList")
-                        .size())
-                .isEqualTo(4);
-        assertThat(run("group", "list").out()).contains("me");
-        await().untilAsserted(() -> assertThat(
-                        run("group", "describe", "me", "-o", "json").number("lag"))
-                .isZero());
-        // A disk that was slow for a moment is a trouble too, and may cost an election.
+        Run consumed = run("consume orders --group me --count 1002 -o jsonl");
+        consumed.assertSucceeded();
+        assertThat(consumed.lines()).hasSize(1002);
+        await().untilAsserted(() ->
+                run("consume orders --count 2000 --timeout 1s").assertOutContains("hello", "no answer wanted"));
+        run("topic list -o json").assertOutContains("orders");
+        assertThat(run("topic describe orders -o json").json().get("queueList")).hasSize(4);
+        run("group list").assertOutContains("me");
+        await().untilAsserted(() ->
+                assertThat(run("group describe me -o json").number("lag")).isZero());
+        // A briefly slow disk is a health issue too, and may cause an election.
         await().untilAsserted(() -> {
-            Run status = run("cluster", "status", "-o", "json");
+            Run status = run("cluster status -o json");
             assertThat(status.err()).isEmpty();
             assertThat(status.json().get("healthy").asBoolean()).isTrue();
-            assertThat(status.code()).isZero();
-            assertThat(run("cluster", "status").out()).contains("LEADER").contains("FOLLOWER");
+            status.assertSucceeded();
+            run("cluster status").assertOutContains("LEADER", "FOLLOWER");
         });
-        run("topic", "delete", "orders", "--yes").assertSucceeded();
-        assertThat(run("topic", "describe", "orders").code()).isEqualTo(CliExitCodes.REJECTED);
-        assertThat(run("log", "dump", directory.resolve("broker-1").toString(), "--messages")
-                        .out())
-                .contains("CREATE_TOPIC")
-                .contains("PUBLISH");
+        runOk("topic delete orders --yes");
+        run("topic describe orders").assertExitCode(CliExitCodes.REJECTED);
+        Run.of("log dump --messages", directory.resolve("broker-1").toString())
+                .assertOutContains("CREATE_TOPIC", "PUBLISH");
     }
 
     @Test
     void everyQueueOfATopicWithManyQueuesCanBeSelected() {
-        run("topic", "create", "wide", "--queues", "300").assertSucceeded();
+        runOk("topic create wide --queues 300");
         try (Producer producer = client.producer().build()) {
-            // The name server hears of a topic moments after its creation; until then its route has the default queues.
+            // Until the name server learns of the new topic, its route has the default number of queues.
             await().ignoreExceptionsInstanceOf(ArgosyException.Refused.class)
                     .untilAsserted(() -> producer.send(Message.builder("wide", "first".getBytes(UTF_8))
                             .queueIndex(298)
@@ -238,9 +208,9 @@ final class DevClusterTest {
 
     @Test
     void selfSignedCertificateIsTrustedOnlyOnRequest() {
-        run("produce", "encrypted", "-m", "x", "--tls-insecure").assertSucceeded();
+        runOk("produce encrypted -m x --tls-insecure");
         await().untilAsserted(() -> {
-            run("produce", "encrypted", "-m", "x", "--tls", "--timeout", "2s")
+            run("produce encrypted -m x --tls --timeout 2s")
                     .assertFailed(CliExitCodes.NOT_REACHABLE, "--tls-ca", "--tls-insecure");
         });
     }
@@ -248,31 +218,28 @@ final class DevClusterTest {
     @Test
     void topicsBeyondTheLimitsAreRejectedByTheBroker() {
         for (String bad : List.of("--queues=65537", "--retention=1s", "--retention=4000d", "--queues=-1")) {
-            Run run = run("topic", "create", "limits", bad);
+            Run run = run("topic create limits", bad);
 
             assertThat(run.code()).as(bad).isIn(CliExitCodes.REJECTED, CliExitCodes.USAGE);
         }
-        run("topic", "create", "limits", "--retention", "1m").assertSucceeded();
+        runOk("topic create limits --retention 1m");
     }
 
     @Test
     void missingResourceIsReportedWithASuggestedFix() {
-        for (List<String> args : List.of(
-                List.of("topic", "describe", "nope"),
-                List.of("topic", "delete", "nope"),
-                List.of("topic", "delete", "nope", "--yes"))) {
-            run(args.toArray(String[]::new)).assertFailed(CliExitCodes.REJECTED, "argosy topic list");
+        for (String line : List.of("topic describe nope", "topic delete nope", "topic delete nope --yes")) {
+            run(line).assertFailed(CliExitCodes.REJECTED, "argosy topic list");
         }
     }
 
     @Test
     void streamingOutputIsOneJsonLinePerMessage() throws IOException {
-        run("produce", "lines", "--count", "3").assertSucceeded();
+        runOk("produce lines --count 3");
 
-        Run run = run("consume", "lines", "--count", "3", "-o", "json");
+        Run run = run("consume lines --count 3 -o json");
 
-        assertThat(run.code()).isZero();
-        assertThat(run.out().lines())
+        run.assertSucceeded();
+        assertThat(run.lines())
                 .hasSize(3)
                 .allSatisfy(
                         line -> assertThat(new ObjectMapper().readTree(line)).isNotEmpty());
@@ -283,39 +250,22 @@ final class DevClusterTest {
         String admin =
                 client.describeCluster().groups().get(0).replicas().get(0).adminAddress();
 
-        assertThat(run("raft", "bootstrap", "--admin", admin).out()).startsWith("group exists already: ");
+        assertThat(run("raft bootstrap --admin", admin).out()).startsWith("group exists already: ");
     }
 
     @Test
     void wrongSecretIsRejected() throws IOException {
         Path wrong = java.nio.file.Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
 
-        Run.of("topic", "list", "-e", cluster.endpoints(), "--secret-file", wrong.toString())
+        Run.of("topic list -e", cluster.endpoints(), "--secret-file", wrong.toString())
                 .assertFailed(CliExitCodes.REJECTED, "secret");
     }
 
     /** The topic does not exist yet when the consumer looks for it. */
     @Test
     void latenciesAreMeasuredWithoutTheClusterSecretToo() {
-        Run measured = Run.of(
-                "bench",
-                "e2e",
-                "-e",
-                cluster.endpoints(),
-                "--rate",
-                "100",
-                "--warm-up",
-                "0",
-                "--seconds",
-                "0.5",
-                "--slice",
-                "0.5");
-
-        assertThat(measured.code()).as(measured.err()).isZero();
-        assertThat(measured.out()).contains("p99");
-    }
-
-    private Run run(String... args) {
-        return args[0].equals("log") ? Run.of(args) : Run.asOperator(cluster, args);
+        Run.of("bench e2e --rate 100 --warm-up 0 --seconds 0.5 --slice 0.5 -e", cluster.endpoints())
+                .assertSucceeded()
+                .assertOutContains("p99");
     }
 }

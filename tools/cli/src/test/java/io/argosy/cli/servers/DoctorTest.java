@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code argosy doctor} on machines that are folders. Addresses are only written down: it connects to none. */
+/** Runs {@code argosy doctor} on directories that simulate a machine. It connects to none of the addresses. */
 final class DoctorTest {
 
     private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
@@ -43,7 +43,7 @@ final class DoctorTest {
         writeSystemFile("run/systemd/system/.there", "");
         writeSystemFile(HUGE_PAGES, "always [madvise] never");
         writeSystemFile("sys/dev/block/8:1/queue/scheduler", "[none] mq-deadline");
-        Run.of("cluster", "secret", "--new", directory.resolve("secret").toString());
+        Run.of("cluster secret --new", directory.resolve("secret").toString());
         configure("");
     }
 
@@ -71,17 +71,10 @@ final class DoctorTest {
     }
 
     private Run runDoctor(String format) {
-        return Run.of(
-                "doctor",
-                "--config",
-                config().toString(),
-                "--root",
-                directory.resolve("root").toString(),
-                "-o",
-                format);
+        return Run.of("doctor -o " + format, "--config=" + config(), "--root=" + directory.resolve("root"));
     }
 
-    /** "found: why: fix" of the checks with this result; how full the disk of the test is, is left out. */
+    /** Returns "found: why: fix" for each check with this result. Omits the host's free disk space unless it fails. */
     private Map<String, String> checks(String result) throws IOException {
         Map<String, String> checks = new TreeMap<>();
         for (JsonNode check : runDoctor("json").json().get("checks")) {
@@ -102,7 +95,7 @@ final class DoctorTest {
     void healthyMachineExitsWithZeroAndIsUnchanged() throws IOException {
         Run run = runDoctor("table");
 
-        assertThat(run.code()).as(run.out()).isZero();
+        run.assertSucceeded();
         assertThat(run.out()).endsWith("no problem" + System.lineSeparator());
         assertThat(checks("advice")).isEmpty();
         assertThat(checks("unknown")).containsOnlyKeys("swap in use", "fsync");
@@ -123,7 +116,7 @@ final class DoctorTest {
 
         Run run = runDoctor("table");
 
-        assertThat(run.code()).isEqualTo(CliExitCodes.PARTIAL);
+        run.assertExitCode(CliExitCodes.PARTIAL);
         assertThat(checks("problem")).containsOnlyKeys("vm.max_map_count", "open files", "threads");
         assertThat(checks("advice"))
                 .containsOnlyKeys(
@@ -167,7 +160,7 @@ final class DoctorTest {
                         + point + "-beside rw - xfs /dev/sda2 rw");
 
         assertThat(checks("problem").get("file system")).startsWith("tmpfs at " + directory.resolve("data"));
-        assertThat(runDoctor("table").code()).isEqualTo(5);
+        runDoctor("table").assertExitCode(5);
     }
 
     @Test
@@ -179,18 +172,8 @@ final class DoctorTest {
 
     @Test
     void runningBrokerIsCheckedAgainstItsOwnLimitsAndItsContainer() throws IOException {
-        writeSystemFile(
-                "proc/77/cmdline",
-                String.join(
-                        "\0",
-                        "java",
-                        "-Xmx768m",
-                        "-Xmx3g",
-                        "io.argosy.cli.ArgosyMain",
-                        "broker",
-                        "--config",
-                        config().toString(),
-                        ""));
+        String command = "java -Xmx768m -Xmx3g io.argosy.cli.ArgosyMain broker --config ";
+        writeSystemFile("proc/77/cmdline", command.replace(' ', '\0') + config() + "\0");
         writeSystemFile("proc/77/limits", limits("unlimited", "4096"));
         writeSystemFile("proc/77/status", "Name: java\nVmSwap:  2048 kB");
         writeSystemFile("proc/77/cgroup", "0::/services/argosy");
@@ -227,7 +210,7 @@ final class DoctorTest {
     @Test
     void certificatesThatDoNotMatchTheirKeyOrAddressAreProblems() throws IOException {
         Path tls = directory.resolve("tls");
-        Run.of("tls", "init", "--hosts=127.0.0.1,other", "--out", tls.toString());
+        Run.of("tls init --hosts=127.0.0.1,other --out", tls.toString());
         String pair = "client: {tlsCertificate: " + tls + "/server-%s.pem, tlsKey: " + tls + "/server-%s.key}";
 
         configure(pair.formatted("127.0.0.1", "127.0.0.1"));
@@ -253,9 +236,9 @@ final class DoctorTest {
 
     @Test
     void missingSystemInformationIsNotAProblem() throws IOException {
-        Run run = Run.of("doctor", "--root", directory.toString(), "-o", "json");
+        Run run = Run.of("doctor --root", directory.toString(), "-o", "json");
 
-        assertThat(run.code()).isZero();
+        run.assertSucceeded();
         assertThat(run.json().findValuesAsText("result")).containsOnly("unknown");
     }
 }

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.admin.CliExitCodes;
 import io.argosy.cli.ArgosyMain;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.ClusterSettingsGroups;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.PushConsumer;
-import io.argosy.embedded.DevCluster;
-import io.argosy.embedded.DevPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,51 +19,34 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** {@code argosy support-bundle}. {@code SharedAddressTest} covers a replica that is down. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class SupportBundleTest {
+final class SupportBundleTest extends ClusterPerClass {
 
     private static final String USER_SECRET = "planted-user-secret";
     private static final String BODY = "planted-message-body";
 
-    @TempDir
-    private static Path directory;
-
-    private DevCluster cluster;
     private Path userSecretFile;
 
     @BeforeAll
     void start() throws IOException {
-        cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
         userSecretFile = Files.writeString(directory.resolve("user.secret"), USER_SECRET);
-        runOk("user", "create", "shop", "--secret-from", userSecretFile.toString());
-        runOk("topic", "create", "orders", "--queues", "1");
-    }
-
-    @AfterAll
-    void stop() {
-        cluster.close();
-    }
-
-    private Run runOk(String... words) {
-        return Run.asOperator(cluster, words).assertSucceeded();
+        runOk("user create shop --secret-from", userSecretFile.toString());
+        runOk("topic create orders --queues 1");
     }
 
     @Test
     void bundleContainsNoSecretsOrMessageBodies() throws Exception {
         String clusterSecret = Files.readString(cluster.secretFile()).strip();
         String secrets = clusterSecret + " " + USER_SECRET;
-        runOk("raft", "log-level", "trace", "--replica", "1");
+        runOk("raft log-level trace --replica 1");
         failOnAMessageAndQuoteIt();
-        runOk("raft", "log-level", "info", "--replica", "1");
-        runOk("group", "pause", "billing", "--for", "1h", "--reason", "marker " + secrets);
+        runOk("raft log-level info --replica 1");
+        runOk("group pause billing --for 1h --reason", "marker " + secrets);
         LoggerFactory.getLogger("io.argosy.broker.Planted").error("marker " + secrets, new IOException(secrets));
         LoggerFactory.getLogger("io.grpc.Planted").error(BODY);
         plantEvidence(secrets);
@@ -73,7 +55,7 @@ final class SupportBundleTest {
         String threadName = Thread.currentThread().getName();
         Thread.currentThread().setName("marker " + secrets);
         try {
-            runOk("support-bundle", "--out", out.toString());
+            runOk("support-bundle --out", out.toString());
         } finally {
             Thread.currentThread().setName(threadName);
         }
@@ -95,7 +77,7 @@ final class SupportBundleTest {
     /** Makes the broker hold a consumer's error text that quotes a message body. */
     @SuppressWarnings("try") // The consumer works in the background.
     private void failOnAMessageAndQuoteIt() {
-        runOk("produce", "orders", "-m", BODY);
+        runOk("produce orders -m", BODY);
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 PushConsumer consumer = client.pushConsumer("billing")
                         .subscribe("orders")
@@ -105,9 +87,8 @@ final class SupportBundleTest {
                         })
                         .build()) {
             Awaitility.await()
-                    .until(() -> Run.asOperator(cluster, "group", "explain", "billing", "--for=1ms", "-o", "json")
-                            .out()
-                            .contains(BODY));
+                    .until(() ->
+                            run("group explain billing --for=1ms -o json").out().contains(BODY));
         }
     }
 
@@ -160,22 +141,19 @@ final class SupportBundleTest {
     void ordinaryUserIsRejectedAndLeavesNoFile() {
         Path out = directory.resolve("rejected.zip");
 
-        Run run = Run.of(
-                "support-bundle",
-                "--out=" + out,
-                "--endpoints=" + cluster.endpoints(),
-                "--user=shop",
-                "--user-secret-file=" + userSecretFile);
-
-        run.assertFailed(CliExitCodes.REJECTED, "not a superuser");
+        Run.of(
+                        "support-bundle",
+                        "--out=" + out,
+                        "--endpoints=" + cluster.endpoints(),
+                        "--user=shop",
+                        "--user-secret-file=" + userSecretFile)
+                .assertFailed(CliExitCodes.REJECTED, "not a superuser");
         assertThat(out).doesNotExist();
     }
 
     @Test
     void existingFileIsNotOverwritten() {
-        Run run = Run.asOperator(cluster, "support-bundle", "--out", userSecretFile.toString());
-
-        assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
+        run("support-bundle --out", userSecretFile.toString()).assertExitCode(CliExitCodes.USAGE);
         assertThat(userSecretFile).hasContent(USER_SECRET);
     }
 
@@ -183,10 +161,7 @@ final class SupportBundleTest {
     void replicaOfAnOlderVersionIsListed(@TempDir Path other) throws IOException {
         Path out = other.resolve("old.zip");
         try (ClusterSettingsGroups withoutDiagnostics = new ClusterSettingsGroups(other, "old")) {
-            assertThat(withoutDiagnostics
-                            .run("support-bundle", "--out", out.toString())
-                            .code())
-                    .isEqualTo(CliExitCodes.PARTIAL);
+            withoutDiagnostics.run("support-bundle --out", out.toString()).assertExitCode(CliExitCodes.PARTIAL);
         }
 
         assertThat(Bundles.unpack(Files.readAllBytes(out)).get("README.txt"))

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users and rights are changed while their home, or another broker group, has trouble. */
+/** Changes users and permissions while the home broker group, or another one, is failing. */
 final class ClusterSettingsEditorTest {
 
     @TempDir
@@ -49,26 +49,24 @@ final class ClusterSettingsEditorTest {
 
     @Test
     void namespaceReserveIsRejectedUnlessAllBrokerGroupsEnforceIt() {
-        runOk("namespace", "create", "shop");
+        runOk("namespace create shop");
 
-        assertThat(groups.run("namespace", "alter", "shop", "--reserve", "1MiB").err())
-                .contains("nothing was changed", "feature level 16");
+        groups.run("namespace alter shop --reserve 1MiB").assertErrContains("nothing was changed", "feature level 16");
 
         assertThat(groups.group("a").settings().getNamespaceReservesMap()).isEmpty();
     }
 
     @Test
     void queueQuotaIsRejectedUnlessAllBrokerGroupsEnforceIt() {
-        runOk("user", "create", "shop");
+        runOk("user create shop");
 
-        assertThat(groups.run("user", "alter", "shop", "--queues", "5").err())
-                .contains("nothing was changed", "feature level 17");
+        groups.run("user alter shop --queues 5").assertErrContains("nothing was changed", "feature level 17");
     }
 
     @Test
     void tenantLimitsAreRejectedUnlessAllBrokerGroupsEnforceThem() {
-        runOk("user", "create", "shop");
-        runOk("user", "alter", "shop", "--topics", "5");
+        runOk("user create shop");
+        runOk("user alter shop --topics 5");
         groups.group("b").ignoreTenantLimits();
         ClusterSettings before = groups.group("a").settings();
 
@@ -78,62 +76,58 @@ final class ClusterSettingsEditorTest {
             "user alter shop --remoting-admin false",
             "user create other --remoting-admin false"
         }) {
-            assertThat(groups.run(command.split(" ", -1)).err()).contains("feature level 13", "broker group b");
+            groups.run(command).assertErrContains("feature level 13", "broker group b");
         }
 
         assertThat(groups.group("a").settings()).isEqualTo(before);
-        runOk("user", "alter", "shop", "--connections", "5");
-        runOk("user", "alter", "shop", "--topics", "none");
+        runOk("user alter shop --connections 5");
+        runOk("user alter shop --topics none");
     }
 
     @Test
     void secretIsPrintedAlthoughTheLeaderDiedBeforeItCouldAnswer() {
         groups.group("a").loseLeaderInNextChange(settings -> settings);
-        assertThat(runOk("user", "create", "shop").out()).contains("secret key");
+        runOk("user create shop").assertOutContains("secret key");
         assertSecretsOfShop(1);
 
         groups.group("a").loseLeaderInNextChange(settings -> settings);
-        assertThat(runOk("user", "secret", "shop").out()).contains("secret key");
+        runOk("user secret shop").assertOutContains("secret key");
         assertSecretsOfShop(2);
     }
 
-    /** Those who come from RocketMQ have such. */
+    /** Users who migrate from RocketMQ may have short secrets. */
     @Test
     void shortSecretIsAcceptedWithAWarning() throws IOException {
         Path file = Files.writeString(directory.resolve("given"), "12345678");
 
-        Run created = runOk("user", "create", "shop", "--secret-from", file.toString());
-
-        assertThat(created.err()).contains("warning: a secret of 8 characters can be guessed");
+        runOk("user create shop --secret-from", file.toString())
+                .assertErrContains("warning: a secret of 8 characters can be guessed");
         assertSecretsOfShop(1);
         Files.writeString(file, "\n");
-        assertThat(groups.run("user", "create", "other", "--secret-from", file.toString())
-                        .err())
-                .contains("given is empty");
+        groups.run("user create other --secret-from", file.toString()).assertErrContains("given is empty");
     }
 
     @Test
     void unknownUserIsReported() {
-        runOk("user", "create", "shop");
+        runOk("user create shop");
 
-        assertThat(groups.run("acl", "test", "shopp", "publish", "topic:orders").err())
-                .contains("there is no user 'shopp'");
-        assertThat(groups.run("acl", "list", "shopp").err()).contains("there is no user 'shopp'");
-        assertThat(runOk("acl", "list", "shop").err()).isEmpty();
+        groups.run("acl test shopp publish topic:orders").assertErrContains("there is no user 'shopp'");
+        groups.run("acl list shopp").assertErrContains("there is no user 'shopp'");
+        assertThat(runOk("acl list shop").err()).isEmpty();
     }
 
     @Test
     void newSecretIsPrintedDespiteAConcurrentSettingsChange() {
         groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
-        assertThat(runOk("user", "create", "shop").out()).contains("secret key");
+        runOk("user create shop").assertOutContains("secret key");
 
-        runOk("user", "delete", "another", "--yes");
+        runOk("user delete another --yes");
         groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
-        assertThat(runOk("user", "secret", "shop").out()).contains("secret key");
+        runOk("user secret shop").assertOutContains("secret key");
         assertSecretsOfShop(2);
     }
 
-    /** Each command waits for a leader as long as it may, so they run side by side, each on a cluster of its own. */
+    /** Each command waits for its whole timeout, so they run in parallel on separate clusters. */
     @Test
     void settingsChangesFailWhileTheOwningGroupIsLeaderlessButOwnershipCanMove() throws IOException {
         try (ClusterSettingsGroups moving =
@@ -141,46 +135,47 @@ final class ClusterSettingsEditorTest {
                 ClusterSettingsGroups replacing =
                         new ClusterSettingsGroups(Files.createDirectory(directory.resolve("replacing")), "a", "b")) {
             for (ClusterSettingsGroups groups : List.of(groups, moving, replacing)) {
-                assertThat(groups.run("user", "create", "shop").code()).isZero();
+                groups.run("user create shop").assertSucceeded();
                 groups.group("a").loseLeaderPermanently();
             }
 
             List<Run> runs = Run.inParallel(List.of(
-                    () -> groups.run("user", "create", "stock"),
-                    () -> moving.run("cluster", "home", "b"),
-                    () -> replacing.run("cluster", "home", "b", "--replace")));
+                    () -> groups.run("user create stock"),
+                    () -> moving.run("cluster home b"),
+                    () -> replacing.run("cluster home b --replace")));
 
-            assertThat(runs.get(0).err())
-                    .contains("argosy cluster home GROUP")
-                    .contains("The change may still take effect; in that case, the new secret key is ");
-            assertThat(runs.get(1).code()).as(runs.get(1).err()).isZero();
+            runs.get(0)
+                    .assertErrContains(
+                            "argosy cluster home GROUP",
+                            "The change may still take effect; in that case, the new secret key is ");
+            runs.get(1).assertSucceeded();
             assertThat(moving.group("b").homeGroupName()).isEqualTo("b");
-            assertThat(runs.get(2).code()).as(runs.get(2).err()).isZero();
-            assertThat(runs.get(2).err()).contains("warning: broker group a may still have");
+            runs.get(2).assertSucceeded();
+            runs.get(2).assertErrContains("warning: broker group a may still have");
             assertThat(replacing.group("b").homeGroupName()).isEqualTo("b");
         }
     }
 
     @Test
     void usersOfAnUnreachableGroupAreNotReportedMissing() {
-        runOk("user", "create", "shop");
+        runOk("user create shop");
         groups.group("b").stop();
 
-        groups.run("cluster", "home", "b", "--replace")
+        groups.run("cluster home b --replace")
                 .assertFailed(CliExitCodes.NOT_REACHABLE, "needs broker group b, which is unavailable");
     }
 
     @Test
     void accessControlIsNotEnabledIfTheMissingPermissionListIsTruncated() {
-        runOk("user", "create", "root", "--superuser");
-        runOk("cluster", "access", "log");
+        runOk("user create root --superuser");
+        runOk("cluster access log");
         groups.group("b").overflowMissingCount();
 
-        assertThat(groups.run("cluster", "access", "on").err()).contains("argosy acl missing --clear");
-        assertThat(runOk("acl", "missing").err()).contains("the list is incomplete");
-        runOk("acl", "missing", "--clear");
+        groups.run("cluster access on").assertErrContains("argosy acl missing --clear");
+        runOk("acl missing").assertErrContains("the list is incomplete");
+        runOk("acl missing --clear");
 
-        assertThat(runOk("acl", "missing").err()).doesNotContain("incomplete");
-        runOk("cluster", "access", "on");
+        assertThat(runOk("acl missing").err()).doesNotContain("incomplete");
+        runOk("cluster access on");
     }
 }

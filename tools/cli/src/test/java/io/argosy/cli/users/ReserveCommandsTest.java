@@ -5,56 +5,45 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.admin.CliExitCodes;
-import io.argosy.cli.OperatedCluster;
+import io.argosy.cli.ClusterPerClass;
 import io.argosy.cli.Run;
 import io.argosy.cli.TestClusters;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.TopicOptions;
+import io.argosy.embedded.DevCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Sets the reserves of topics and namespaces in a running cluster. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-final class ReserveCommandsTest {
+final class ReserveCommandsTest extends ClusterPerClass {
 
     private static final String SECRET = "the same for all users";
 
     private Path secret;
-    private OperatedCluster cluster;
+
+    @Override
+    protected DevCluster newCluster() {
+        return TestClusters.start(directory);
+    }
 
     @BeforeAll
-    void start(@TempDir Path directory) throws IOException {
+    void start() throws IOException {
         secret = Files.writeString(directory.resolve("secret"), SECRET);
-        cluster = OperatedCluster.start(directory);
-        cluster.runOk("user", "create", "root", "--superuser", "--secret-from", secret.toString());
-    }
-
-    @AfterAll
-    void stop() {
-        cluster.close();
-    }
-
-    private Run runOk(String line) {
-        return cluster.runOk(line.split(" ", -1));
+        runOk("user create root --superuser --secret-from", secret.toString());
     }
 
     private String runRejected(int exitCode, String line) {
-        Run run = cluster.run(line.split(" ", -1));
-        assertThat(run.code()).as(run.out() + run.err()).isEqualTo(exitCode);
-        return run.err();
+        return run(line).assertExitCode(exitCode).err();
     }
 
     private String reserveOf(String topic) throws IOException {
@@ -79,12 +68,12 @@ final class ReserveCommandsTest {
                     .contains("up to 16GiB, or none");
         }
 
-        assertThat(runOk("topic alter payments --reserve 1023KiB").err()).contains("is only 1023KiB", "at least 1MiB");
+        runOk("topic alter payments --reserve 1023KiB").assertErrContains("is only 1023KiB", "at least 1MiB");
         assertThat(runOk("topic alter payments --reserve 1MiB").err()).doesNotContain("warning");
 
         assertThat(runOk("topic alter payments --reserve none").err()).doesNotContain("warning");
         assertThat(reserveOf("payments")).isEqualTo("none");
-        assertThat(runOk("audit list -o json").out()).contains("reserve bytes 2097152", "reserve bytes 0");
+        runOk("audit list -o json").assertOutContains("reserve bytes 2097152", "reserve bytes 0");
     }
 
     @Test
@@ -111,12 +100,11 @@ final class ReserveCommandsTest {
     @Test
     @Order(3)
     void exhaustedReservedSpaceRejectsSendsAcrossFailoverUntilMessagesAreConsumed() {
-        assertThat(runOk("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
-                        .err())
-                .contains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
+        runOk("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
+                .assertErrContains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
         runOk("produce ledger --count 1 --size 9KiB");
-        await().untilAsserted(() -> assertThat(cluster.run("cluster", "status").out())
-                .contains("topic ledger will reject new messages when its reserve is full"));
+        await().untilAsserted(() -> run("cluster status")
+                .assertOutContains("topic ledger will reject new messages when its reserve is full"));
         runOk("produce ledger --count 1 --size 1KiB");
 
         runOk("raft transfer");
@@ -129,7 +117,7 @@ final class ReserveCommandsTest {
                     .hasMessageContainingAll("topic ledger rejects new messages", "reserve of 10KiB"));
         }
         assertThat(runOk("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?2\\b");
-        assertThat(cluster.run("cluster", "status").out()).contains("fill its reserve of 10KiB");
+        run("cluster status").assertOutContains("fill its reserve of 10KiB");
 
         runOk("consume ledger --group books --count 2");
 
@@ -140,31 +128,28 @@ final class ReserveCommandsTest {
     @Order(4)
     void tenantCanReserveOnlyWithinTheLimitOfItsNamespace() {
         runOk("namespace create shop");
-        cluster.runOk("user", "create", "shop", "--secret-from", secret.toString());
+        runOk("user create shop --secret-from", secret.toString());
         runOk("acl grant shop manage topic:shop%*");
         runOk("cluster access on --yes");
         String tenant = " --user shop --user-secret-file " + secret;
 
-        assertThat(runAsUser("topic create shop%orders --reserve 3MiB" + tenant).err())
-                .contains("lacks the permission to manage cluster");
+        runAsUser("topic create shop%orders --reserve 3MiB" + tenant)
+                .assertErrContains("lacks the permission to manage cluster");
 
         runOk("namespace alter shop --reserve 4MiB");
-        assertThat(runAsUser("topic create shop%orders --reserve 3MiB" + tenant).code())
-                .isZero();
-        assertThat(runAsUser("topic create shop%mail --reserve 2MiB" + tenant).err())
-                .contains("the reserve of namespace shop is 4MiB", "reserved 3MiB, which leaves 1MiB");
+        runAsUser("topic create shop%orders --reserve 3MiB" + tenant).assertSucceeded();
+        runAsUser("topic create shop%mail --reserve 2MiB" + tenant)
+                .assertErrContains("the reserve of namespace shop is 4MiB", "reserved 3MiB, which leaves 1MiB");
         assertThat(runRejected(CliExitCodes.REJECTED, "namespace alter shop --reserve 2MiB"))
                 .contains("have reserved 3MiB");
-        assertThat(runOk("namespace list").out()).contains("4MiB");
+        runOk("namespace list").assertOutContains("4MiB");
 
         runOk("namespace alter shop --reserve none");
-        assertThat(runAsUser("topic alter shop%orders --reserve 4MiB" + tenant).err())
-                .contains("manage cluster");
-        assertThat(runAsUser("topic alter shop%orders --reserve 1MiB" + tenant).code())
-                .isZero();
+        runAsUser("topic alter shop%orders --reserve 4MiB" + tenant).assertErrContains("manage cluster");
+        runAsUser("topic alter shop%orders --reserve 1MiB" + tenant).assertSucceeded();
         assertThat(runRejected(CliExitCodes.REJECTED, "namespace alter other --reserve 1MiB"))
                 .contains("no isolated namespace");
-        assertThat(runOk("audit list -o json").out()).contains("namespace shop reserve bytes 4194304");
+        runOk("audit list -o json").assertOutContains("namespace shop reserve bytes 4194304");
     }
 
     @Test
@@ -177,8 +162,8 @@ final class ReserveCommandsTest {
         runOk("topic alter shop%orders --reserve 3MiB");
         runOk("topic alter ledger --reserve none");
 
-        assertThat(runAsUser("topic undelete shop%old" + tenant).err())
-                .contains("cannot be restored", "the reserve of namespace shop is 3MiB");
+        runAsUser("topic undelete shop%old" + tenant)
+                .assertErrContains("cannot be restored", "the reserve of namespace shop is 3MiB");
 
         runOk("topic undelete shop%old");
         assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
@@ -188,7 +173,7 @@ final class ReserveCommandsTest {
     @Test
     @Order(6)
     void queueQuotaAppliesToAllOperationsAndCountsDeletedTopics() {
-        cluster.runOk("user", "create", "bank", "--secret-from", secret.toString());
+        runOk("user create bank --secret-from", secret.toString());
         runOk("acl grant bank manage topic:bank-*");
         runOk("acl grant bank publish topic:bank-*");
         runOk("user alter bank --queues 10");
@@ -196,19 +181,18 @@ final class ReserveCommandsTest {
         runOk("topic delete bank-deleted --yes");
         String tenant = " --user bank --user-secret-file " + secret;
 
-        await().untilAsserted(() -> assertThat(
-                        runAsUser("topic create bank-a --queues 4" + tenant).code())
-                .isZero());
-        assertThat(runAsUser("topic alter bank-a --queues 6" + tenant).code()).isZero();
+        await().untilAsserted(() ->
+                runAsUser("topic create bank-a --queues 4" + tenant).assertSucceeded());
+        runAsUser("topic alter bank-a --queues 6" + tenant).assertSucceeded();
 
         for (String line :
                 new String[] {"topic create bank-b --queues 1", "topic alter bank-a --queues 7", "produce bank-c -m x"
                 }) {
-            assertThat(runAsUser(line + tenant).err()).contains("quota queues: 10", "--queues N");
+            runAsUser(line + tenant).assertErrContains("quota queues: 10", "--queues N");
         }
     }
 
     private Run runAsUser(String line) {
-        return Run.of((line + " -e " + cluster.endpoints()).split(" ", -1));
+        return Run.of(line + " -e " + cluster.endpoints());
     }
 }

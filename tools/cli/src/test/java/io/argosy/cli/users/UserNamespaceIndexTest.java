@@ -30,7 +30,7 @@ final class UserNamespaceIndexTest {
         assertThat(isInUserNamespace("bob", "topic:teamb%orders")).isFalse();
     }
 
-    /** While a cluster gets its first rights, nothing is known of its users. */
+    /** This is the case while the first permissions of a cluster are being granted. */
     @Test
     void userWithoutPermissionsHasNoKnownNamespace() {
         assertThat(isInUserNamespace("new", "topic:teamb%orders")).isTrue();

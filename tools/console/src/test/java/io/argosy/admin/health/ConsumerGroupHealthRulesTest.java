@@ -116,7 +116,7 @@ class ConsumerGroupHealthRulesTest {
         assertThat(issueKinds(singleSample())).startsWith("NO_CONSUMER");
     }
 
-    /** A queue into which 100 messages come a second, and from which 80 are taken, seen after so many seconds. */
+    /** Returns the statistics of a queue that receives 100 messages per second, of which 80 are consumed. */
     private static AggregatedGroupStats statsAfter(int seconds) {
         long done = 80L * seconds;
         return AggregatedGroupStats.of(List.of(Samples.groupRow(row().put("clients", 1)
@@ -263,7 +263,7 @@ class ConsumerGroupHealthRulesTest {
     void prefetchedMessagesDoNotCountAsBeingProcessed() {
         row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 11).put("clients", 1);
         assertThat(issueKinds(singleSample())).containsExactly("LATE");
-        assertThat(issueKinds(withRates(0, 0))).as("it may be at work").containsExactly("LATE");
+        assertThat(issueKinds(withRates(0, 0))).as("possibly still processing").containsExactly("LATE");
 
         row.put("clients", 6);
         assertThat(issueKinds(singleSample())).containsExactly("KEEPS");
@@ -293,7 +293,7 @@ class ConsumerGroupHealthRulesTest {
                         "ABSENT_FILTER A filter of parcels has no connected consumer, which may be why 12 messages are waiting.");
         assertThat(singleSample().state().isLagging()).isTrue();
         assertThat(issueKinds(singleSample()))
-                .as("the description counted none that wait")
+                .as("the description counts no waiting messages")
                 .containsExactly("FAILING");
     }
 
