@@ -22,9 +22,8 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new FakeCluster(1);
+        connect(1);
         cluster.topic("t", 1);
-        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     private Timer sendTimer(String topic, String outcome) {
@@ -39,10 +38,9 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
 
     @Test
     void everySendMethodIsCountedOnceAndTaggedWithItsOutcome() {
-        cluster.onSend((replica, request) ->
-                request.getMessages(0).getBody().toStringUtf8().equals("bad")
-                        ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG))
-                        : Optional.empty());
+        cluster.onSend((replica, request) -> firstBody(request).equals("bad")
+                ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG))
+                : Optional.empty());
         Producer producer = client.producer().build();
         ArgosyMetrics metrics = new ArgosyMetrics(client);
         metrics.bindTo(registry);
@@ -73,7 +71,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
         CompletableFuture<SendReceipt> held = producer.sendAsync(text("t", "x".repeat(1000)));
 
         assertThat(gauge("argosy.client.buffered")).isGreaterThanOrEqualTo(1000);
-        cluster.resume(1);
+        cluster.leader(1);
         held.join();
         await().until(() -> gauge("argosy.client.buffered") == 0);
     }

@@ -12,10 +12,7 @@ import io.grpc.ClientCall;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
 
-/**
- * Holds what the client's promises rest on: one place that deals with gRPC's calls, and one that knows the machine's
- * time. And the arrows between its packages.
- */
+/** Confines gRPC calls and timers to one class each, and enforces the dependencies between the client's packages. */
 final class ClientArchitectureTest {
 
     private static final JavaClasses CLASSES = new ClassFileImporter()

@@ -2,7 +2,6 @@ package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.FaultInjectedClient.SendRecord;
 import io.argosy.client.sim.StoredLog.Stored;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
@@ -12,30 +11,18 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Whatever has happened to calls and servers, all goes on by itself once that is over: nothing that was under way is
- * forgotten, nothing has two outcomes, and none is told what is not so.
- */
+/** The client recovers by itself once faults end. Every send gets exactly one outcome, which matches the log. */
 final class ClientFaultRecoveryTest {
 
-    /** An attempt at a silent server, and some more for what waited. */
+    /** Covers one attempt at an unresponsive server, and then the queued sends. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
 
     /** A call that waits for messages gives up after this, if no other replica leads. */
     private static final Duration LONG_POLLING = Duration.ofSeconds(23);
 
-    private static final int SEEDS = Integer.getInteger("argosy.seeds", LongRun.ENABLED ? 25 : 10);
-    private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
-
     @Test
     void clientsRecoverAfterFaultsEnd() {
-        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            try {
-                run(seed);
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed + " (-Dargosy.seeds=1 -Dargosy.firstSeed=" + seed + ")", e);
-            }
-        }
+        SimulatedClients.forEachSeed(LongRun.ENABLED ? 25 : 10, ClientFaultRecoveryTest::run);
     }
 
     static void run(int seed) {
@@ -66,12 +53,12 @@ final class ClientFaultRecoveryTest {
             assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
             int number = queue;
             List<String> order = client.sent.stream()
-                    .filter(message -> message.queue == number && kept.contains(message.body))
+                    .filter(message -> message.orderingKey == number && kept.contains(message.body))
                     .map(message -> message.body)
                     .toList();
             assertSameMessages("the order of queue " + queue, bodies, order);
             for (SendRecord message : client.sent) {
-                if (message.queue == queue) {
+                if (message.orderingKey == queue) {
                     assertOutcomeMatchesLog(message, stored, kept);
                 }
             }

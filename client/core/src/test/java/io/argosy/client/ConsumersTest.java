@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,7 +62,7 @@ final class ConsumersTest extends FakeClusterFixture {
         assertThat(cluster.receives.peek().getInvisibleDuration().getSeconds()).isEqualTo(30);
     }
 
-    /** A good-bye has one second, which a slow machine may miss. */
+    /** The notification times out after one second, which a slow machine may exceed. */
     @Test
     void consumerNotifiesTheBrokerOnClose() {
         await().until(() -> {
@@ -192,7 +193,7 @@ final class ConsumersTest extends FakeClusterFixture {
                 .allSatisfy(receive -> assertThat(receive.getAutoRenew()).isTrue());
     }
 
-    /** Else the server would leave the message with this consumer for hours. */
+    /** Otherwise the message would stay leased to this consumer for hours. */
     @Test
     void listenerErrorNacksItsMessage() {
         cluster.publish("t", "bad");
@@ -208,7 +209,7 @@ final class ConsumersTest extends FakeClusterFixture {
                 .containsOnly("java.lang.AssertionError: not as expected");
     }
 
-    /** Else the server keeps the message with it for hours, and its message group waits. */
+    /** Otherwise the message would stay leased for hours, and block its message group. */
     @ParameterizedTest
     @EnumSource(ConsumeResult.class)
     void pushConsumerRetriesAcksAndNacksUntilAcceptedOrRejected(ConsumeResult result) {
@@ -299,7 +300,7 @@ final class ConsumersTest extends FakeClusterFixture {
         assertThat(ackCount()).isEqualTo(1);
     }
 
-    /** Messages may have been on their way when the leader died: by the same attempt id they come again. */
+    /** Messages may have been in flight when the leader failed. The same attempt ID gets them again. */
     @Test
     void pushConsumerReusesItsAttemptIdUntilItReceivesMessages() {
         cluster.leaderless = true;
@@ -309,18 +310,11 @@ final class ConsumersTest extends FakeClusterFixture {
                 .listener(message -> ConsumeResult.SUCCESS)
                 .build()) {
             await().until(() -> cluster.receives.size() >= 3);
-            assertThat(cluster.receives.stream()
-                            .map(ReceiveMessageRequest::getAttemptId)
-                            .distinct())
-                    .hasSize(1);
+            assertThat(attemptIds()).hasSize(1);
 
             cluster.publish("t", "a");
 
-            await().until(() -> cluster.receives.stream()
-                            .map(ReceiveMessageRequest::getAttemptId)
-                            .distinct()
-                            .count()
-                    == 2);
+            await().until(() -> attemptIds().count() == 2);
             await().untilAsserted(() -> assertThat(consumer.cachedMessages()).isZero());
         }
     }
@@ -405,6 +399,12 @@ final class ConsumersTest extends FakeClusterFixture {
             assertThat(group.leader().orElseThrow().replicaId()).isEqualTo(1);
             assertThat(group.replicas()).hasSize(3);
         });
+    }
+
+    private Stream<String> attemptIds() {
+        return cluster.receives.stream()
+                .map(ReceiveMessageRequest::getAttemptId)
+                .distinct();
     }
 
     private long ackCount() {

@@ -25,15 +25,15 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,9 +42,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A topic in two broker groups, one of which dies or leaves. */
 final class DeadGroupTest extends SimulationFixture {
-    private static final ReceiveMessageResponse EMPTY_RESPONSE = ReceiveMessageResponse.newBuilder()
-            .setStatus(Status.newBuilder().setCode(Code.MESSAGE_NOT_FOUND))
-            .build();
 
     private final SimulatedGroup firstGroup = cluster.group("g1", 1);
     private final SimulatedGroup secondGroup = cluster.group("g2", 1);
@@ -61,15 +58,8 @@ final class DeadGroupTest extends SimulationFixture {
 
     @BeforeEach
     void connect() {
-        cluster.topic("t", 4);
-        client = newClient("g1-1;g2-1");
-        time.await(client.link().route("t", Duration.ofSeconds(5)));
+        client = connect("g1-1;g2-1", 4);
         producer = client.producer().buffer(1 << 20, Duration.ZERO).build();
-    }
-
-    @AfterEach
-    void assertNoTaskThrew() {
-        assertThat(time.taskFailures()).isEmpty();
     }
 
     @Test
@@ -90,26 +80,21 @@ final class DeadGroupTest extends SimulationFixture {
     void inFlightMessagesFailOverToAnotherBrokerGroupAfterTwoSecondsWithTheSameIds() {
         send();
         List<String> seenByFirst = new ArrayList<>();
-        failingHost()
-                .serve(
-                        ProduceFetchRpcDescriptors.PRODUCE_SERVER,
-                        responses -> request -> request.batches().forEach(place -> {
-                            var checked = CompactBatch.check(
-                                    ByteBuffer.wrap(request.bytes(), place.offset(), place.sizeBytes())
-                                            .slice());
-                            seenByFirst.add(((CompactBatch.CheckResult.Valid) checked)
-                                    .batch()
-                                    .messageId(0));
-                        }));
-        failingHost().kill(); // Ends the stream that stands.
+        failingHost().serve(ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> request -> {
+            for (var range : request.batches()) {
+                ByteBuffer bytes = ByteBuffer.wrap(request.bytes(), range.offset(), range.sizeBytes());
+                var checked = (CompactBatch.CheckResult.Valid) CompactBatch.check(bytes.slice());
+                seenByFirst.add(checked.batch().messageId(0));
+            }
+        });
+        failingHost().kill(); // Ends the open stream.
         failingHost().start();
         time.advance(Duration.ofSeconds(2));
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         failingHost().kill();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(1), () -> isDone(sends))).isFalse();
-        assertThat(time.awaitWithin(Duration.ofMillis(1_500), () -> isDone(sends)))
-                .isTrue();
+        assertWithin(Duration.ofMillis(1_500), () -> isDone(sends));
         assertThat(groups(sends)).containsExactly("g2");
         assertThat(ids(sends)).doesNotHaveDuplicates().containsAll(seenByFirst);
         assertThat(seenByFirst).isNotEmpty();
@@ -124,8 +109,7 @@ final class DeadGroupTest extends SimulationFixture {
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         sends.addAll(startSends(DeadGroupTest::delayedMessage));
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(15), () -> isDone(sends)))
-                .isTrue();
+        assertWithin(Duration.ofSeconds(15), () -> isDone(sends));
         assertThat(groups(sends)).containsExactly("g2");
     }
 
@@ -137,7 +121,7 @@ final class DeadGroupTest extends SimulationFixture {
         time.advance(Duration.ofSeconds(7));
         failingHost().thaw();
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> isDone(sends))).isTrue();
+        assertWithin(Duration.ofSeconds(5), () -> isDone(sends));
         assertThat(groups(sends)).contains("g1");
         assertThat(storedMessages(firstGroup)).doesNotContainAnyElementsOf(storedMessages(secondGroup));
     }
@@ -150,7 +134,7 @@ final class DeadGroupTest extends SimulationFixture {
         failingHost().kill();
         failingHost().start();
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> isDone(sends))).isTrue();
+        assertWithin(Duration.ofSeconds(5), () -> isDone(sends));
         assertThat(groups(sends)).containsExactlyInAnyOrder("g1", "g2");
     }
 
@@ -164,7 +148,7 @@ final class DeadGroupTest extends SimulationFixture {
         sends.addAll(startSends(DeadGroupTest::normalMessage));
         failingHost().kill();
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(3), () -> isDone(sends))).isTrue();
+        assertWithin(Duration.ofSeconds(3), () -> isDone(sends));
         assertThat(groups(sends)).containsExactly("g2");
         assertThat(secondGroup.sendLog().storedMessages()).hasSize(40);
         assertThat(List.of(batched, single)).noneMatch(CompletableFuture::isDone);
@@ -193,16 +177,8 @@ final class DeadGroupTest extends SimulationFixture {
 
     @Test
     void atomicSendGoesToAnAvailableWritableGroup() {
-        for (SimulatedGroup group : List.of(firstGroup, secondGroup)) {
-            group.hosts()
-                    .get(0)
-                    .serveUnary(
-                            CallsGrpc.getSendTogetherMethod(),
-                            request -> SendTogetherResponse.newBuilder()
-                                    .setStatus(Status.newBuilder().setCode(Code.OK))
-                                    .addPlaces(StoredPlace.getDefaultInstance())
-                                    .build());
-        }
+        serveAtomicSends(firstGroup, () -> Code.OK);
+        serveAtomicSends(secondGroup, () -> Code.OK);
         assertThat(sendAtomically()).isEqualTo("g1");
 
         cluster.setDraining(firstGroup);
@@ -223,15 +199,7 @@ final class DeadGroupTest extends SimulationFixture {
         "HA_NOT_AVAILABLE, FORBIDDEN, false"
     })
     void rejectedAtomicSendRetryHasAnUnknownOutcome(Code before, Code then, boolean unknown) {
-        Iterator<Code> codes = List.of(before, then).iterator();
-        firstGroup
-                .hosts()
-                .get(0)
-                .serveUnary(
-                        CallsGrpc.getSendTogetherMethod(),
-                        request -> SendTogetherResponse.newBuilder()
-                                .setStatus(Status.newBuilder().setCode(codes.next()))
-                                .build());
+        serveAtomicSends(firstGroup, List.of(before, then).iterator()::next);
 
         assertThatThrownBy(this::sendAtomically)
                 .hasRootCauseInstanceOf(unknown ? ArgosyException.UnknownOutcome.class : ArgosyException.Refused.class)
@@ -241,14 +209,7 @@ final class DeadGroupTest extends SimulationFixture {
     @Test
     void atomicSendRetryWithAReassignedInputHasAnUnknownOutcome() {
         AtomicReference<Code> code = new AtomicReference<>(Code.PROXY_TIMEOUT);
-        firstGroup
-                .hosts()
-                .get(0)
-                .serveUnary(
-                        CallsGrpc.getSendTogetherMethod(),
-                        request -> SendTogetherResponse.newBuilder()
-                                .setStatus(Status.newBuilder().setCode(code.get()))
-                                .build());
+        serveAtomicSends(firstGroup, code::get);
         AtomicSend step = producer.atomicSend().add(Message.of("t", new byte[1]));
         CompletableFuture<?> lost = step.sendAsync();
         time.advance(Duration.ofSeconds(61));
@@ -258,6 +219,28 @@ final class DeadGroupTest extends SimulationFixture {
 
         assertThatThrownBy(() -> time.await(step.sendAsync()))
                 .hasRootCauseInstanceOf(ArgosyException.UnknownOutcome.class);
+    }
+
+    private static void serveAtomicSends(SimulatedGroup group, Supplier<Code> codes) {
+        group.hosts().get(0).serveUnary(CallsGrpc.getSendTogetherMethod(), request -> {
+            Code code = codes.get();
+            return SendTogetherResponse.newBuilder()
+                    .setStatus(Status.newBuilder().setCode(code))
+                    .addAllPlaces(code == Code.OK ? List.of(StoredPlace.getDefaultInstance()) : List.of())
+                    .build();
+        });
+    }
+
+    /** Makes the failing host respond to receives with the code, and returns their counter. */
+    private AtomicInteger serveReceives(Code code) {
+        AtomicInteger receives = new AtomicInteger();
+        failingHost().serveUnary(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
+            receives.incrementAndGet();
+            return ReceiveMessageResponse.newBuilder()
+                    .setStatus(Status.newBuilder().setCode(code))
+                    .build();
+        });
+        return receives;
     }
 
     private String sendAtomically() {
@@ -278,11 +261,7 @@ final class DeadGroupTest extends SimulationFixture {
 
     @Test
     void pushConsumerStopsPollingARemovedBrokerGroupAndResumesOnItsReturn() {
-        int[] receives = {0};
-        failingHost().serveUnary(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
-            receives[0]++;
-            return EMPTY_RESPONSE;
-        });
+        AtomicInteger receives = serveReceives(Code.MESSAGE_NOT_FOUND);
         client.pushConsumer("c")
                 .subscribe("t")
                 .listener(message -> ConsumeResult.SUCCESS)
@@ -293,25 +272,20 @@ final class DeadGroupTest extends SimulationFixture {
         failingHost().kill();
         time.advance(Duration.ofSeconds(5));
         failingHost().start(); // Perhaps another program has the port by now.
-        receives[0] = 0;
+        receives.set(0);
         time.advance(Duration.ofSeconds(5));
-        assertThat(receives[0]).isZero();
+        assertThat(receives.get()).isZero();
         assertThat(client.link().isDown("g1")).isTrue();
 
         cluster.add(firstGroup);
         time.advance(Duration.ofSeconds(31));
-        assertThat(receives[0]).isPositive();
+        assertThat(receives.get()).isPositive();
     }
 
     @Test
     void simpleConsumerSurvivesTopicNotFoundFromARemovedBrokerGroup() {
         time.await(producer.sendAsync(normalMessage(0).queueIndex(4).build()));
-        failingHost()
-                .serveUnary(
-                        MessagingServiceGrpc.getReceiveMessageMethod(),
-                        request -> ReceiveMessageResponse.newBuilder()
-                                .setStatus(Status.newBuilder().setCode(Code.TOPIC_NOT_FOUND))
-                                .build());
+        serveReceives(Code.TOPIC_NOT_FOUND);
         SimpleConsumer consumer = client.simpleConsumer("c").subscribe("t").build();
         cluster.remove(firstGroup);
 
@@ -321,13 +295,7 @@ final class DeadGroupTest extends SimulationFixture {
 
     @Test
     void pushConsumerRefreshesTheRouteOnTopicNotFound() {
-        int[] receives = {0};
-        failingHost().serveUnary(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
-            receives[0]++;
-            return ReceiveMessageResponse.newBuilder()
-                    .setStatus(Status.newBuilder().setCode(Code.TOPIC_NOT_FOUND))
-                    .build();
-        });
+        AtomicInteger receives = serveReceives(Code.TOPIC_NOT_FOUND);
         cluster.remove(firstGroup);
 
         client.pushConsumer("c")
@@ -337,7 +305,7 @@ final class DeadGroupTest extends SimulationFixture {
                 .build();
         time.advance(Duration.ofSeconds(10));
 
-        assertThat(receives[0]).isEqualTo(2);
+        assertThat(receives.get()).isEqualTo(2);
     }
 
     @ParameterizedTest
@@ -352,8 +320,7 @@ final class DeadGroupTest extends SimulationFixture {
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         sends.addAll(startSends(DeadGroupTest::delayedMessage));
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(powerCut ? 25 : 6), () -> isDone(sends)))
-                .isTrue();
+        assertWithin(Duration.ofSeconds(powerCut ? 25 : 6), () -> isDone(sends));
         assertThat(groups(sends)).doesNotContain("g3");
 
         third.hosts().subList(0, 2).forEach(powerCut ? SimulatedHost::thaw : SimulatedHost::start);
@@ -387,14 +354,9 @@ final class DeadGroupTest extends SimulationFixture {
         time.advance(Duration.ofSeconds(65));
 
         if (!same) {
-            failingHost()
-                    .serveUnary(
-                            ClusterGrpc.getDescribeClusterMethod(),
-                            request -> DescribeClusterResponse.newBuilder()
-                                    .addGroups(GroupView.newBuilder()
-                                            .setName("g1")
-                                            .setGroupUuid(ByteString.copyFromUtf8("new")))
-                                    .build());
+            var group = GroupView.newBuilder().setName("g1").setGroupUuid(ByteString.copyFromUtf8("new"));
+            var response = DescribeClusterResponse.newBuilder().addGroups(group).build();
+            failingHost().serveUnary(ClusterGrpc.getDescribeClusterMethod(), request -> response);
         }
         failingHost().start();
         cluster.add(firstGroup);
@@ -443,8 +405,7 @@ final class DeadGroupTest extends SimulationFixture {
 
     private List<CompletableFuture<SendReceipt>> send() {
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
-        time.awaitWithin(Duration.ofSeconds(5), () -> sends.stream().allMatch(CompletableFuture::isDone));
-        assertThat(sends).allMatch(CompletableFuture::isDone);
+        assertWithin(Duration.ofSeconds(5), () -> isDone(sends));
         return sends;
     }
 }

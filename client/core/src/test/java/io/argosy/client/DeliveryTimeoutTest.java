@@ -1,7 +1,6 @@
 package io.argosy.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.client.sim.SimulatedGroup;
@@ -13,17 +12,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What becomes of messages that get no answer, in virtual time. */
+/** Tests the outcome of sends that get no response, in virtual time. */
 final class DeliveryTimeoutTest extends SimulationFixture {
 
     private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(2);
 
-    /** One that left at the last moment would reach the cluster and fail nevertheless. */
+    /** A message that was sent just before its timeout would be stored and still fail. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void inFlightMessageHasAnUnknownOutcomeAndAQueuedMessageIsNotSent(boolean ordered) {
         SimulatedHost replica = cluster.group("g1", 1).hosts().get(0);
-        Producer producer = connect()
+        Producer producer = connect("g1-1", 1)
                 .producer()
                 .buffer(1 << 20, Duration.ZERO)
                 .deliveryTimeout(DELIVERY_TIMEOUT)
@@ -41,10 +40,9 @@ final class DeliveryTimeoutTest extends SimulationFixture {
                 .hasMessageContaining("may or may not");
         replica.thaw();
         time.await(producer.sendAsync(message("z", ordered)));
-        assertThat(time.taskFailures()).isEmpty();
     }
 
-    /** The first try may stand in a topic that was deleted before the second, and comes back. */
+    /** The first attempt may be stored in a topic that is deleted before the retry and later undeleted. */
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "true, true"})
     void rejectedRetryKeepsTheOutcomeUnknown(boolean ordered, boolean compact) {
@@ -53,7 +51,7 @@ final class DeliveryTimeoutTest extends SimulationFixture {
             group.enableBatchVersion2();
             group.sendLog().setFifoQueueCount(1);
         }
-        Producer producer = connect().producer().build();
+        Producer producer = connect("g1-1", 1).producer().build();
         time.await(producer.sendAsync(message("warm", ordered)));
 
         group.answerSendsWith(Code.PROXY_TIMEOUT, Code.FORBIDDEN);
@@ -67,13 +65,6 @@ final class DeliveryTimeoutTest extends SimulationFixture {
         CompletableFuture<SendReceipt> rejected = producer.sendAsync(message("y", ordered));
         time.advance(DELIVERY_TIMEOUT);
         assertThatThrownBy(() -> rejected.getNow(null)).hasCauseInstanceOf(ArgosyException.Refused.class);
-    }
-
-    private ArgosyClient connect() {
-        cluster.topic("t", 1);
-        ArgosyClient client = newClient("g1-1");
-        time.await(client.link().route("t", Duration.ofSeconds(5)));
-        return client;
     }
 
     private static Message message(String body, boolean ordered) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
+import io.argosy.client.internal.RouteQueue;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ClusterGrpc;
@@ -70,6 +71,7 @@ import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
 import io.argosy.wire.route.DescribeClusterService;
 import io.argosy.wire.route.GroupUuidInterceptor;
+import io.argosy.wire.testing.Background;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -99,22 +101,24 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker group of several servers over one memory, each on a port of its own, which can be killed; enough of the
- * protocol for the client. All state is guarded by this object's monitor.
+ * A fake broker group whose replicas share one in-memory state. Each replica has its own port and can be killed. All
+ * state is guarded by this object's monitor.
  */
 final class FakeCluster implements AutoCloseable {
 
     static final Context.Key<String> CLIENT_ID = Context.key("client-id");
 
-    /** One batch as it arrived, as the request that it stands for. */
+    /** A received batch, converted to the equivalent send request. */
     record Arrival(int replica, String clientId, SendMessageRequest request) {
         List<String> ids() {
             return request.getMessagesList().stream()
@@ -132,19 +136,19 @@ final class FakeCluster implements AutoCloseable {
     final ConcurrentLinkedQueue<AckMessageRequest> acks = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<ChangeInvisibleDurationRequest> changes = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<ReceiveMessageRequest> receives = new ConcurrentLinkedQueue<>();
-    /** The next answer with messages ends after the first one, as if the way to the leader had broken. */
+    /** The next response with messages ends after the first one, as if the connection to the leader had failed. */
     final AtomicBoolean truncateNextResponse = new AtomicBoolean();
-    /** The next acknowledgement or change of a handle each is answered with this. */
+    /** The codes for the next acknowledgements and changes of the invisible duration. */
     final ConcurrentLinkedQueue<Code> nextAckErrors = new ConcurrentLinkedQueue<>();
     /** Receives end at once, with no message. */
     volatile boolean leaderless;
 
     final ConcurrentLinkedQueue<EndTransactionRequest> endRequests = new ConcurrentLinkedQueue<>();
 
-    /** Open streams, on which clients can be asked something. */
+    /** Open telemetry streams. */
     final List<StreamObserver<TelemetryCommand>> sessions = new CopyOnWriteArrayList<>();
 
-    /** Messages within transactions that have not ended, and those that wait for their time, by id. */
+    /** Half messages and delayed messages, by ID. */
     private final Map<String, Message> pendingMessages = new ConcurrentHashMap<>();
 
     /** How transactions ended, by their id. */
@@ -162,15 +166,15 @@ final class FakeCluster implements AutoCloseable {
     /** Messages that a receive can have, by topic. */
     private final Map<String, List<Message>> visibleMessages = new HashMap<>();
 
-    /** What each attempt to receive got: its repetition gets that again, as the first answer may be lost. */
+    /** The messages of each receive attempt. A retry gets them again, because the first response may be lost. */
     private final Map<String, List<Message>> messagesByAttempt = new HashMap<>();
     /** Fetches give compact batches. */
     volatile boolean servesCompactBatches;
 
-    /** Knows no calls of ours that came after the first version. */
+    /** Whether the server lacks the Argosy RPCs that were added after the first release. */
     volatile boolean legacyServer;
 
-    /** How many ends came in each request that had several. */
+    /** The number of transactions in each batched end request. */
     final List<Integer> requestsOfEnds = new CopyOnWriteArrayList<>();
 
     /** What to answer to a fetch instead of what is stored, by replica. */
@@ -183,7 +187,7 @@ final class FakeCluster implements AutoCloseable {
     private long term = 1;
     private boolean paused;
     private int handleCounter;
-    private BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> sendScript =
+    private volatile BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> sendScript =
             (replica, request) -> Optional.empty();
     private Settings.@Nullable Builder settingsResponse;
 
@@ -196,11 +200,13 @@ final class FakeCluster implements AutoCloseable {
     }
 
     private Server server(int id, int port) throws IOException {
+        Messaging messaging = new Messaging(id);
+        servicesByReplica.put(id, messaging);
         return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .executor(threads)
                 .maxInboundMessageSize(64 << 20)
-                .addService(newMessagingService(id))
-                .addService(fetchService(id))
+                .addService(messaging)
+                .addService(bulkService(id, messaging))
                 .addService(new Cluster())
                 .addService(new Calls())
                 .intercept(new ClientIds())
@@ -209,7 +215,7 @@ final class FakeCluster implements AutoCloseable {
                 .start();
     }
 
-    private ServerServiceDefinition fetchService(int id) {
+    private ServerServiceDefinition bulkService(int id, Messaging messaging) {
         var fetch = new FakeFetchService(id, this, threads)
                 .bindService()
                 .getMethod(BulkGrpc.getFetchMethod().getFullMethodName());
@@ -217,22 +223,24 @@ final class FakeCluster implements AutoCloseable {
                 .addMethod(fetch)
                 .addMethod(
                         ProduceFetchRpcDescriptors.PRODUCE_SERVER,
-                        ServerCalls.asyncBidiStreamingCall(response -> Objects.requireNonNull(servicesByReplica.get(id))
-                                .produce(response)))
+                        ServerCalls.asyncBidiStreamingCall(messaging::produce))
                 .build();
     }
 
-    private Messaging newMessagingService(int id) {
-        Messaging fresh = new Messaging(id);
-        servicesByReplica.put(id, fresh);
-        return fresh;
+    private static <T> void reply(StreamObserver<T> call, T response) {
+        call.onNext(response);
+        call.onCompleted();
+    }
+
+    private static String queueKey(MessageQueue queue) {
+        return queue.getTopic().getName() + "/" + queue.getId();
     }
 
     String endpoints() {
         return "127.0.0.1:" + ports.get(0);
     }
 
-    /** Builds a client that repeats no call only because the machine is slow: tests count what arrives. */
+    /** Builds a client that does not retry merely because the machine is slow, since tests count the requests. */
     static ArgosyClient longTimeoutClient(String endpoints) {
         return clientBuilder(endpoints).build();
     }
@@ -271,14 +279,10 @@ final class FakeCluster implements AutoCloseable {
         notifyAll();
     }
 
-    /** Data calls are held until {@link #leader} or {@link #resume}. */
+    /** Holds sends until {@link #leader} is called. */
     synchronized void pause() {
         paused = true;
         leader = 0;
-    }
-
-    synchronized void resume(int newLeader) {
-        leader(newLeader);
     }
 
     /** Cuts all connections of the replica at once. */
@@ -301,9 +305,19 @@ final class FakeCluster implements AutoCloseable {
                         .until(() -> server(id, ports.get(id - 1)), started -> true));
     }
 
-    /** What to answer instead of storing; empty stores. */
-    synchronized void onSend(BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> script) {
+    /** Scripts the responses to sends. If the script returns empty, the messages are stored. */
+    void onSend(BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> script) {
         sendScript = script;
+    }
+
+    /** Stores matching sends only after the latch has opened. */
+    void holdSends(CountDownLatch latch, Predicate<SendMessageRequest> matches) {
+        onSend((replica, request) -> {
+            if (matches.test(request)) {
+                Background.await(latch);
+            }
+            return Optional.empty();
+        });
     }
 
     synchronized void settings(Settings.Builder response) {
@@ -328,11 +342,10 @@ final class FakeCluster implements AutoCloseable {
 
     /** Makes a message that can be received. */
     synchronized void publish(String topic, String body) {
-        topics.putIfAbsent(topic, 1);
-        store(Message.newBuilder()
-                .setTopic(io.argosy.client.internal.RouteQueue.resource("", topic))
+        publish(Message.newBuilder()
+                .setTopic(RouteQueue.resource("", topic))
                 .setBody(ByteString.copyFromUtf8(body))
-                .setSystemProperties(io.argosy.proto.v2.SystemProperties.newBuilder()
+                .setSystemProperties(SystemProperties.newBuilder()
                         .setMessageId("id-" + body)
                         .setBornTimestamp(Timestamp.newBuilder().setSeconds(1)))
                 .build());
@@ -378,9 +391,7 @@ final class FakeCluster implements AutoCloseable {
         return offset;
     }
 
-    /**
-     * Stores the message, or keeps it until its transaction ends or it is recalled: the time itself never comes here.
-     */
+    /** Stores a message, or holds it until its transaction ends or it is recalled. Delays never expire here. */
     SendResultEntry storeMessage(Message message) {
         SystemProperties system = message.getSystemProperties();
         SendResultEntry.Builder entry = SendResultEntry.newBuilder()
@@ -471,8 +482,7 @@ final class FakeCluster implements AutoCloseable {
             EndTransactionsResponse.Builder results =
                     EndTransactionsResponse.newBuilder().setStatus(Statuses.OK);
             request.getEndsList().forEach(transactionRequest -> results.addResults(end(transactionRequest)));
-            response.onNext(results.build());
-            response.onCompleted();
+            reply(response, results.build());
         }
     }
 
@@ -489,9 +499,9 @@ final class FakeCluster implements AutoCloseable {
                         .setConnected(true)
                         .setClientAddress("127.0.0.1:" + ports.get(id - 1)));
             }
-            response.onNext(
+            reply(
+                    response,
                     DescribeClusterResponse.newBuilder().addGroups(group).build());
-            response.onCompleted();
         }
     }
 
@@ -527,8 +537,7 @@ final class FakeCluster implements AutoCloseable {
                             .setBroker(Broker.newBuilder().setName("g1").setEndpoints(endpoints)));
                 }
             }
-            response.onNext(route.build());
-            response.onCompleted();
+            reply(response, route.build());
         }
 
         /** A batch is answered as the messages in it would be. */
@@ -600,7 +609,7 @@ final class FakeCluster implements AutoCloseable {
                     expanded.addMessages(
                             Message.parseFrom(bytes.substring(properties, properties + cursor.propertiesLength()))
                                     .toBuilder()
-                                    .setTopic(io.argosy.client.internal.RouteQueue.resource("", request.topic()))
+                                    .setTopic(RouteQueue.resource("", request.topic()))
                                     .setSystemProperties(facts)
                                     .setBody(bodies.substring(
                                             cursor.bodyPosition(), cursor.bodyPosition() + cursor.bodyLength())));
@@ -613,65 +622,49 @@ final class FakeCluster implements AutoCloseable {
 
         private SendMessageResponse send(@Nullable String clientId, SendMessageRequest request) {
             arrivals.add(new Arrival(id, clientId == null ? "" : clientId, request));
-            BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> script;
-            synchronized (FakeCluster.this) {
-                script = sendScript;
-            }
-            Optional<SendMessageResponse> scripted = script.apply(id, request);
-            SendMessageResponse response;
-            if (scripted.isPresent()) {
-                response = scripted.get();
-            } else if (!awaitLeader()) {
-                response = rejection(request, Code.TOO_MANY_REQUESTS);
-            } else {
-                SendMessageResponse.Builder built =
-                        SendMessageResponse.newBuilder().setStatus(Statuses.OK);
-                request.getMessagesList().forEach(message -> built.addEntries(storeMessage(message)));
-                response = built.build();
-            }
-            return response;
+            return sendScript.apply(id, request).orElseGet(() -> {
+                if (!awaitLeader()) {
+                    return rejection(request, Code.TOO_MANY_REQUESTS);
+                }
+                var response = SendMessageResponse.newBuilder().setStatus(Statuses.OK);
+                request.getMessagesList().forEach(message -> response.addEntries(storeMessage(message)));
+                return response.build();
+            });
         }
 
         @Override
-        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> reply) {
+        public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> call) {
             SendMessageResponse response = send(CLIENT_ID.get(), request);
             if (!dead) {
-                reply.onNext(response);
-                reply.onCompleted();
+                reply(call, response);
             }
         }
 
         @Override
         public void endTransaction(EndTransactionRequest request, StreamObserver<EndTransactionResponse> response) {
-            response.onNext(
-                    EndTransactionResponse.newBuilder().setStatus(end(request)).build());
-            response.onCompleted();
+            var result = EndTransactionResponse.newBuilder().setStatus(end(request));
+            reply(response, result.build());
         }
 
         @Override
         public void recallMessage(RecallMessageRequest request, StreamObserver<RecallMessageResponse> response) {
             Message recalled = pendingMessages.remove(request.getRecallHandle());
-            response.onNext(RecallMessageResponse.newBuilder()
-                    .setStatus(Statuses.of(recalled == null ? Code.NOT_FOUND : Code.OK))
-                    .build());
-            response.onCompleted();
+            Status status = Statuses.of(recalled == null ? Code.NOT_FOUND : Code.OK);
+            reply(response, RecallMessageResponse.newBuilder().setStatus(status).build());
         }
 
         @Override
         public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> response) {
-            response.onNext(
-                    HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
-            response.onCompleted();
+            var result = HeartbeatResponse.newBuilder().setStatus(Statuses.OK);
+            reply(response, result.build());
         }
 
         @Override
         public void notifyClientTermination(
                 NotifyClientTerminationRequest request, StreamObserver<NotifyClientTerminationResponse> response) {
             terminatedClients.add(CLIENT_ID.get());
-            response.onNext(NotifyClientTerminationResponse.newBuilder()
-                    .setStatus(Statuses.OK)
-                    .build());
-            response.onCompleted();
+            var result = NotifyClientTerminationResponse.newBuilder().setStatus(Statuses.OK);
+            reply(response, result.build());
         }
 
         @Override
@@ -749,10 +742,8 @@ final class FakeCluster implements AutoCloseable {
                     .setStatus(Statuses.of(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                     .build());
             if (!taken.isEmpty() && truncateNextResponse.getAndSet(false)) {
-                response.onNext(ReceiveMessageResponse.newBuilder()
-                        .setMessage(taken.get(0))
-                        .build());
-                response.onCompleted();
+                var first = ReceiveMessageResponse.newBuilder().setMessage(taken.get(0));
+                reply(response, first.build());
                 return;
             }
             taken.forEach(message -> response.onNext(
@@ -771,16 +762,14 @@ final class FakeCluster implements AutoCloseable {
         public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> response) {
             acks.add(request);
             AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(Statuses.of(nextAckCode()));
-            request.getEntriesList()
-                    .forEach(entry -> built.addEntries(AckMessageResultEntry.newBuilder()
-                            .setMessageId(entry.getMessageId())
-                            .setReceiptHandle(entry.getReceiptHandle())
-                            .setStatus(Statuses.of(
-                                    entry.getReceiptHandle().startsWith("handle-")
-                                            ? Code.OK
-                                            : Code.INVALID_RECEIPT_HANDLE))));
-            response.onNext(built.build());
-            response.onCompleted();
+            for (var entry : request.getEntriesList()) {
+                Code code = entry.getReceiptHandle().startsWith("handle-") ? Code.OK : Code.INVALID_RECEIPT_HANDLE;
+                built.addEntries(AckMessageResultEntry.newBuilder()
+                        .setMessageId(entry.getMessageId())
+                        .setReceiptHandle(entry.getReceiptHandle())
+                        .setStatus(Statuses.of(code)));
+            }
+            reply(response, built.build());
         }
 
         @Override
@@ -801,8 +790,7 @@ final class FakeCluster implements AutoCloseable {
             synchronized (FakeCluster.this) {
                 long deadline = System.nanoTime()
                         + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
-                String queue = request.getMessageQueue().getTopic().getName() + "/"
-                        + request.getMessageQueue().getId();
+                String queue = queueKey(request.getMessageQueue());
                 while (queues.getOrDefault(queue, List.of()).size() <= request.getOffset()
                         && System.nanoTime() < deadline
                         && !call.isCancelled()
@@ -813,53 +801,38 @@ final class FakeCluster implements AutoCloseable {
                         return;
                     }
                 }
-                List<Message> stored = queues.getOrDefault(queue, List.of());
-                for (long offset = request.getOffset();
-                        offset < stored.size() && found.size() < request.getBatchSize();
-                        offset++) {
-                    found.add(stored.get((int) offset));
-                }
+                queues.getOrDefault(queue, List.of()).stream()
+                        .skip(request.getOffset())
+                        .limit(request.getBatchSize())
+                        .forEach(found::add);
             }
             response.onNext(PullMessageResponse.newBuilder()
                     .setStatus(Statuses.of(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                     .build());
             found.forEach(message -> response.onNext(
                     PullMessageResponse.newBuilder().setMessage(message).build()));
-            response.onNext(PullMessageResponse.newBuilder()
-                    .setNextOffset(request.getOffset() + found.size())
-                    .build());
-            response.onCompleted();
+            var end = PullMessageResponse.newBuilder().setNextOffset(request.getOffset() + found.size());
+            reply(response, end.build());
         }
 
         @Override
         public void queryOffset(QueryOffsetRequest request, StreamObserver<QueryOffsetResponse> response) {
-            String queue = request.getMessageQueue().getTopic().getName() + "/"
-                    + request.getMessageQueue().getId();
-            long offset = 0;
-            synchronized (FakeCluster.this) {
-                if (request.getQueryOffsetPolicy() != QueryOffsetPolicy.BEGINNING) {
-                    offset = queues.getOrDefault(queue, List.of()).size();
-                }
-            }
-            response.onNext(QueryOffsetResponse.newBuilder()
-                    .setStatus(Statuses.OK)
-                    .setOffset(offset)
-                    .build());
-            response.onCompleted();
+            MessageQueue queue = request.getMessageQueue();
+            long offset = request.getQueryOffsetPolicy() == QueryOffsetPolicy.BEGINNING
+                    ? 0
+                    : storedMessages(queue.getTopic().getName(), queue.getId()).size();
+            var result = QueryOffsetResponse.newBuilder().setStatus(Statuses.OK);
+            reply(response, result.setOffset(offset).build());
         }
 
         @Override
         public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> response) {
             synchronized (FakeCluster.this) {
-                committedOffsets.put(
-                        request.getGroup().getName() + "/"
-                                + request.getMessageQueue().getTopic().getName() + "/"
-                                + request.getMessageQueue().getId(),
-                        request.getOffset());
+                String key = request.getGroup().getName() + "/" + queueKey(request.getMessageQueue());
+                committedOffsets.put(key, request.getOffset());
             }
-            response.onNext(
-                    UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
-            response.onCompleted();
+            var result = UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK);
+            reply(response, result.build());
         }
 
         @Override

@@ -1,5 +1,7 @@
 package io.argosy.client;
 
+import io.argosy.proto.v2.SendMessageRequest;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.TestInfo;
@@ -16,6 +18,15 @@ abstract class FakeClusterFixture {
     /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
     static int replicasFor(TestInfo test) {
         return test.getTags().contains(THREE_REPLICAS) ? 3 : 1;
+    }
+
+    final void connect(int replicas) throws IOException {
+        cluster = new FakeCluster(replicas);
+        client = FakeCluster.longTimeoutClient(cluster.endpoints());
+    }
+
+    static String firstBody(SendMessageRequest request) {
+        return request.getMessages(0).getBody().toStringUtf8();
     }
 
     static Message text(String topic, String body) {

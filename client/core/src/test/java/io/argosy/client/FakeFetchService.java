@@ -92,7 +92,7 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
         return cluster.fetchScript.apply(replica, response.build());
     }
 
-    /** As a broker stores what official clients send. */
+    /** The stored format of messages from RocketMQ gRPC clients. */
     private static ByteBuffer encodePublishBatch(List<Message> messages) {
         int bytes = messages.stream().mapToInt(Message::getSerializedSize).sum();
         ByteBuffer payload = ByteBuffer.allocate(36 + 8 * messages.size() + bytes);

@@ -2,7 +2,6 @@ package io.argosy.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.FaultInjector;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedExecutor;
@@ -11,7 +10,6 @@ import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.StoredLog.Stored;
 import io.argosy.client.sim.VirtualTime;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -19,11 +17,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
-/**
- * A client with a producer and one consumer of each kind that are busy all the time, in a simulated world of one seed.
- */
+/** A simulated client with a producer and one consumer of each kind, all of which run continuously. */
 @SuppressWarnings("FutureReturnValueIgnored") // whenComplete at the end of a chain takes both outcomes.
 final class FaultInjectedClient {
 
@@ -49,54 +44,6 @@ final class FaultInjectedClient {
     private final Producer producer;
     private boolean sending = true;
 
-    /** A message and what its sender heard of it. */
-    final class SendRecord implements SendListener {
-        final int queue;
-        final String body;
-        final long atNanos;
-        int outcomeCount;
-
-        @Nullable
-        SendReceipt receipt;
-
-        @Nullable
-        ArgosyException failure;
-
-        SendRecord(int queue, String body, long atNanos) {
-            this.queue = queue;
-            this.body = body;
-            this.atNanos = atNanos;
-        }
-
-        @Override
-        public void stored(SendReceipt given) {
-            receipt = given;
-            newestStoredNanos[queue] = atNanos;
-            outcome();
-        }
-
-        @Override
-        public void failed(ArgosyException reason) {
-            failure = reason;
-            outcome();
-        }
-
-        /** Some programs send the next message right here. */
-        private void outcome() {
-            outcomeCount++;
-            pendingSends.remove(this);
-            if (sending && random.nextInt(20) == 0) {
-                send(queue, body + "+");
-            }
-        }
-
-        @Override
-        public String toString() {
-            return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, "
-                    + receipt + ", " + failure;
-        }
-    }
-
     FaultInjectedClient(long seed) {
         this.random = new Random(seed);
         this.network = new SimulatedNetwork(time, random);
@@ -105,10 +52,7 @@ final class FaultInjectedClient {
         cluster.topic(TOPIC, QUEUES);
         cluster.topic("idle", 1);
         this.deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(25));
-        this.client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
-                .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                .build();
-        time.await(client.link().route(TOPIC, Duration.ofSeconds(10)));
+        this.client = SimulatedClients.connect(TOPIC, time, network, random);
         this.producer = client.producer()
                 .deliveryTimeout(deliveryTimeout)
                 .buffer(64 << 20, Duration.ZERO)
@@ -149,11 +93,22 @@ final class FaultInjectedClient {
     }
 
     private void send(int queue, String body) {
-        SendRecord message = new SendRecord(queue, body, time.nanoTime());
+        SendRecord message = new SendRecord(queue, body, time.nanoTime(), this::onOutcome);
         sent.add(message);
         pendingSends.add(message);
         producer.sendAsync(
                 Message.builder(TOPIC, body.getBytes(UTF_8)).queueIndex(queue).build(), message);
+    }
+
+    private void onOutcome(SendRecord message) {
+        if (message.receipt != null) {
+            newestStoredNanos[message.orderingKey] = message.atNanos;
+        }
+        pendingSends.remove(message);
+        // Some applications send the next message from the callback.
+        if (sending && random.nextInt(20) == 0) {
+            send(message.orderingKey, message.body + "+");
+        }
     }
 
     private void startPullConsumer(PullConsumer.Builder builder, List<List<String>> into) {

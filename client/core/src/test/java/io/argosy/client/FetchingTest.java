@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.argosy.client.internal.RouteQueue;
 import io.argosy.proto.v1.FetchResponse;
 import io.argosy.proto.v1.Run;
 import io.argosy.proto.v2.Code;
@@ -53,7 +54,7 @@ final class FetchingTest extends FakeClusterFixture {
         cluster.servesCompactBatches = compact;
         for (int i = 0; i < 25; i++) {
             cluster.publish(Message.newBuilder()
-                    .setTopic(io.argosy.client.internal.RouteQueue.resource("", "t"))
+                    .setTopic(RouteQueue.resource("", "t"))
                     .setBody(ByteString.copyFromUtf8("body " + i))
                     .putAllUserProperties(i % 2 == 0 ? Map.of() : Map.of("a", "b" + i, "c", "d"))
                     .setSystemProperties(SystemProperties.newBuilder()
@@ -83,11 +84,8 @@ final class FetchingTest extends FakeClusterFixture {
                 assertThat(message.bornAt()).isEqualTo(Instant.ofEpochSecond(1));
                 assertThat(message.storedAt()).isEqualTo(Instant.ofEpochSecond(2));
                 assertThat(message.deliveryAttempt()).isZero();
-                assertThat(message.messageId())
-                        .isEqualTo(
-                                compact
-                                        ? MessageIdFormatter.text(77, 5, 100 + i % FakeFetchService.BATCH_SIZE)
-                                        : "id" + i);
+                String compactId = MessageIdFormatter.text(77, 5, 100 + i % FakeFetchService.BATCH_SIZE);
+                assertThat(message.messageId()).isEqualTo(compact ? compactId : "id" + i);
             }
             assertThat(consumer.position(QUEUE)).isEqualTo(25);
         }
@@ -130,12 +128,8 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void consumerSwitchesReplicaIfAMessageIsMissing() {
         publish(100);
-        cluster.fetchScript = (replica, response) -> isFirstContacted(replica)
-                ? response.toBuilder()
-                        .clearRuns()
-                        .setCode(Code.HA_NOT_AVAILABLE_VALUE)
-                        .build()
-                : response;
+        cluster.fetchScript = (replica, response) ->
+                isFirstContacted(replica) ? withError(response, Code.HA_NOT_AVAILABLE) : response;
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
 
@@ -146,10 +140,7 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void messageMissingOnAllReplicasIsReported() {
         publish(10);
-        cluster.fetchScript = (replica, response) -> response.toBuilder()
-                .clearRuns()
-                .setCode(Code.INTERNAL_ERROR_VALUE)
-                .build();
+        cluster.fetchScript = (replica, response) -> withError(response, Code.INTERNAL_ERROR);
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
@@ -237,6 +228,10 @@ final class FetchingTest extends FakeClusterFixture {
             assertThat(messages.get(i).queueOffset()).isEqualTo(i);
             assertThat(new String(messages.get(i).body(), UTF_8)).isEqualTo("m" + i);
         }
+    }
+
+    private static FetchResponse withError(FetchResponse response, Code code) {
+        return response.toBuilder().clearRuns().setCode(code.getNumber()).build();
     }
 
     private static FetchResponse corruptResponse(FetchResponse response) {

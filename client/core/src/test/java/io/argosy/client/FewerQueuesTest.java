@@ -13,15 +13,11 @@ final class FewerQueuesTest extends SimulationFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final SimulatedGroup group = cluster.group("g1", 1);
-    private ArgosyClient client;
-    private Producer producer;
+    private final ArgosyClient client = connect("g1-1", 8);
+    private final Producer producer = client.producer().build();
 
     @BeforeEach
     void replaceTheTopic() {
-        cluster.topic("t", 8);
-        client = newClient("g1-1");
-        time.await(client.link().route("t", TIMEOUT));
-        producer = client.producer().build();
         group.limitQueues(2);
     }
 

@@ -3,14 +3,12 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.Faults;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
 import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.VirtualTime;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -33,10 +31,7 @@ class ManyQueuesTest {
         SimulatedCluster cluster = new SimulatedCluster(network);
         SimulatedGroup group = cluster.group("g1", 3);
         cluster.topic("t", QUEUES);
-        ArgosyClient client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
-                .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                .build();
-        time.await(client.link().route("t", Duration.ofSeconds(10)));
+        ArgosyClient client = SimulatedClients.connect("t", time, network, random);
         Producer producer = client.producer().inFlight(2, 4 << 20).build();
         network.faults(new Faults(0, 0, 0, 0, 0, 0.02, 0.02));
 

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.argosy.client.internal.send.Partitioner;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
+import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SendMessageResponse;
 import io.argosy.proto.v2.SendResultEntry;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.wire.protocol.ProtoTimes;
 import io.argosy.wire.protocol.Statuses;
-import io.argosy.wire.testing.Background;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,23 +27,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
-/** Messages with a message group or a time. */
+/** Tests the sending of ordered and delayed messages. */
 final class OrderedSenderTest extends FakeClusterFixture {
 
     private static final int GROUPS = 20;
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(replicasFor(test));
+        connect(replicasFor(test));
         cluster.topic("steps", 1);
         cluster.topic("t", 4);
-        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     @Test
@@ -69,26 +71,17 @@ final class OrderedSenderTest extends FakeClusterFixture {
         }
     }
 
-    /** The cluster refuses some groups for a moment, and one leader dies. */
+    /** The cluster briefly rejects some message groups, and the leader is killed once. */
     @Test
     @Tag(THREE_REPLICAS)
     void messageGroupOrderIsPreservedDespiteSendFailures() throws Exception {
         Random random = new Random(1);
         cluster.onSend((replica, request) -> {
             int rejected = random.nextInt(2 * GROUPS);
-            SendMessageResponse.Builder response =
-                    SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
             if (rejected >= GROUPS) {
                 return Optional.empty();
             }
-            request.getMessagesList()
-                    .forEach(message -> response.addEntries(
-                            message.getSystemProperties().getMessageGroup().equals("order-" + rejected)
-                                    ? SendResultEntry.newBuilder()
-                                            .setStatus(Statuses.of(Code.TOO_MANY_REQUESTS))
-                                            .build()
-                                    : cluster.storeMessage(message)));
-            return Optional.of(response.build());
+            return rejectMatching(request, Code.TOO_MANY_REQUESTS, inMessageGroup(rejected));
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
@@ -107,12 +100,9 @@ final class OrderedSenderTest extends FakeClusterFixture {
         var stored = cluster.storedMessages("steps");
         assertThat(stored).hasSize(10_000);
         for (int group = 0; group < GROUPS; group++) {
-            String name = "order-" + group;
             int first = group;
             assertThat(stored.stream()
-                            .filter(message -> message.getSystemProperties()
-                                    .getMessageGroup()
-                                    .equals(name))
+                            .filter(inMessageGroup(group))
                             .map(message -> Integer.parseInt(message.getBody().toStringUtf8())))
                     .isEqualTo(IntStream.range(0, 10_000 / GROUPS)
                             .mapToObj(i -> first + i * GROUPS)
@@ -123,18 +113,9 @@ final class OrderedSenderTest extends FakeClusterFixture {
 
     @Test
     void onlyThePermanentlyRejectedMessageFails() {
-        cluster.onSend((replica, request) -> {
-            SendMessageResponse.Builder response =
-                    SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
-            request.getMessagesList()
-                    .forEach(message -> response.addEntries(
-                            message.getBody().toStringUtf8().equals("13")
-                                    ? SendResultEntry.newBuilder()
-                                            .setStatus(Statuses.of(Code.ILLEGAL_MESSAGE_GROUP))
-                                            .build()
-                                    : cluster.storeMessage(message)));
-            return Optional.of(response.build());
-        });
+        ByteString rejected = ByteString.copyFromUtf8("13");
+        cluster.onSend((replica, request) ->
+                rejectMatching(request, Code.ILLEGAL_MESSAGE_GROUP, message -> rejected.equals(message.getBody())));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 30; i++) {
@@ -163,10 +144,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(2, 4 << 20).build()) {
             for (int i = 0; i < 400; i++) {
-                producer.sendOneWay(
-                        i % 2 == 0
-                                ? fifoMessage(i % GROUPS, "x")
-                                : Message.builder("t", "x".getBytes(UTF_8)).build());
+                producer.sendOneWay(i % 2 == 0 ? fifoMessage(i % GROUPS, "x") : text("t", "x"));
             }
             producer.flush();
         }
@@ -229,16 +207,13 @@ final class OrderedSenderTest extends FakeClusterFixture {
     void delayedMessagesSpreadOverQueuesUnlessOneIsChosen() {
         Set<Integer> queues = new HashSet<>();
         try (Producer producer = client.producer().build()) {
+            ToIntFunction<Message.Builder> queueOf =
+                    message -> producer.send(message.build()).queue().queueId();
             for (int i = 0; i < 4; i++) {
-                queues.add(producer.send(delayedMessage().build()).queue().queueId());
+                queues.add(queueOf.applyAsInt(delayedMessage()));
             }
-            assertThat(producer.send(delayedMessage().queueIndex(2).build())
-                            .queue()
-                            .queueId())
-                    .isEqualTo(2);
-            assertThat(producer.send(delayedMessage().partitionKey("a").build())
-                            .queue()
-                            .queueId())
+            assertThat(queueOf.applyAsInt(delayedMessage().queueIndex(2))).isEqualTo(2);
+            assertThat(queueOf.applyAsInt(delayedMessage().partitionKey("a")))
                     .isEqualTo(Partitioner.queueIndexOf("a", 4));
             assertThatThrownBy(
                             () -> producer.send(delayedMessage().queueIndex(4).build()))
@@ -252,10 +227,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     @Test
     void closeWaitsForAcceptedSendsAndRejectsNewOnes() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
-        cluster.onSend((replica, request) -> {
-            Background.await(first);
-            return Optional.empty();
-        });
+        cluster.holdSends(first, request -> true);
         Producer producer = client.producer().build();
         CompletableFuture<SendReceipt> inFlight = producer.sendAsync(fifoMessage(0, "a"));
         CompletableFuture<SendReceipt> waiting = producer.sendAsync(fifoMessage(0, "b"));
@@ -268,6 +240,21 @@ final class OrderedSenderTest extends FakeClusterFixture {
         assertThat(inFlight).isCompleted();
         assertThat(waiting).isCompleted();
         assertThatThrownBy(() -> producer.send(fifoMessage(0, "c"))).isInstanceOf(ArgosyException.Closed.class);
+    }
+
+    /** Rejects the matching messages of a request, and stores the others. */
+    private Optional<SendMessageResponse> rejectMatching(
+            SendMessageRequest request, Code code, Predicate<io.argosy.proto.v2.Message> matches) {
+        var response = SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.MULTIPLE_RESULTS));
+        var rejection = SendResultEntry.newBuilder().setStatus(Statuses.of(code));
+        for (var message : request.getMessagesList()) {
+            response.addEntries(matches.test(message) ? rejection.build() : cluster.storeMessage(message));
+        }
+        return Optional.of(response.build());
+    }
+
+    private static Predicate<io.argosy.proto.v2.Message> inMessageGroup(int group) {
+        return message -> message.getSystemProperties().getMessageGroup().equals("order-" + group);
     }
 
     private static Message.Builder delayedMessage() {

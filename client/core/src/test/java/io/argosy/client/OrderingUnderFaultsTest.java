@@ -3,7 +3,6 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.internal.ClientEnvironment;
 import io.argosy.client.sim.FaultInjector;
 import io.argosy.client.sim.SimulatedCluster;
 import io.argosy.client.sim.SimulatedGroup;
@@ -11,39 +10,30 @@ import io.argosy.client.sim.SimulatedNetwork;
 import io.argosy.client.sim.VirtualTime;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Messages of a message group stay in order whatever happens to calls, servers and queues, and none is stored twice. In
- * one world of three the servers are older ones, which take no batches with message groups.
+ * Messages of a message group stay in order under any fault, and none is stored twice. Every third seed simulates older
+ * servers, which accept no batches with message groups.
  */
 final class OrderingUnderFaultsTest {
 
-    private static final int SEEDS = Integer.getInteger("argosy.seeds", LongRun.ENABLED ? 40 : 15);
-    private static final int FIRST_SEED = Integer.getInteger("argosy.firstSeed", 1);
     private static final int GROUPS = 7;
 
-    /** An attempt at a silent server, and some more for what waited. */
+    /** Covers one attempt at an unresponsive server, and then the queued sends. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
 
     @Test
     void messageGroupsStayInOrderAndContinueAfterFaultsEnd() {
-        for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            try {
-                new Simulation(seed).run();
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed + " (-Dargosy.seeds=1 -Dargosy.firstSeed=" + seed + ")", e);
-            }
-        }
+        SimulatedClients.forEachSeed(LongRun.ENABLED ? 40 : 15, seed -> new Simulation(seed).run());
     }
 
     private static final class Simulation {
@@ -58,43 +48,6 @@ final class OrderingUnderFaultsTest {
         private int pendingSends;
         private boolean sending = true;
 
-        private final class SendRecord implements SendListener {
-            private final int group;
-            private final String body;
-            private final long atNanos = time.nanoTime();
-            private int outcomeCount;
-
-            private @Nullable SendReceipt receipt;
-
-            private @Nullable ArgosyException failure;
-
-            SendRecord(int group, String body) {
-                this.group = group;
-                this.body = body;
-            }
-
-            @Override
-            public void stored(SendReceipt given) {
-                receipt = given;
-                newestStoredNanos[group] = atNanos;
-                outcomeCount++;
-                pendingSends--;
-            }
-
-            @Override
-            public void failed(ArgosyException reason) {
-                failure = reason;
-                outcomeCount++;
-                pendingSends--;
-            }
-
-            @Override
-            public String toString() {
-                return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, "
-                        + receipt + ", " + failure;
-            }
-        }
-
         Simulation(int seed) {
             random = new Random(seed);
             SimulatedNetwork network = new SimulatedNetwork(time, random);
@@ -106,12 +59,8 @@ final class OrderingUnderFaultsTest {
                 time.schedule(random.nextInt(500_000_000), () -> changeFifoQueueCount(3));
             }
             deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(100));
-            ArgosyClient client = SimulatedClients.builder(
-                            "g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
-                    .clock(() -> Instant.ofEpochSecond(1_000_000_000, time.nanoTime()))
-                    .build();
-            time.await(client.link().route("steps", Duration.ofSeconds(10)));
-            producer = client.producer()
+            producer = SimulatedClients.connect("steps", time, network, random)
+                    .producer()
                     .deliveryTimeout(deliveryTimeout)
                     .buffer(64 << 20, Duration.ZERO)
                     .linger(Duration.ofMillis(random.nextInt(3)))
@@ -130,7 +79,7 @@ final class OrderingUnderFaultsTest {
 
         private void sendRepeatedly(int group, int number) {
             if (sending) {
-                SendRecord message = new SendRecord(group, group + "/" + number);
+                SendRecord message = new SendRecord(group, group + "/" + number, time.nanoTime(), this::onOutcome);
                 sent.add(message);
                 pendingSends++;
                 producer.sendAsync(
@@ -140,6 +89,13 @@ final class OrderingUnderFaultsTest {
                         message);
                 time.schedule(random.nextInt(100_000_000), () -> sendRepeatedly(group, number + 1));
             }
+        }
+
+        private void onOutcome(SendRecord message) {
+            if (message.receipt != null) {
+                newestStoredNanos[message.orderingKey] = message.atNanos;
+            }
+            pendingSends--;
         }
 
         void run() {
@@ -161,12 +117,7 @@ final class OrderingUnderFaultsTest {
         }
 
         private boolean everyGroupTookOneSince(long nanos) {
-            for (long newest : newestStoredNanos) {
-                if (newest < nanos) {
-                    return false;
-                }
-            }
-            return true;
+            return Arrays.stream(newestStoredNanos).allMatch(newest -> newest >= nanos);
         }
 
         private void assertOutcomesMatchLog() {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +79,18 @@ final class PendingMessageBatchesTest {
         return Message.builder("t", body.getBytes(UTF_8));
     }
 
+    private CompletableFuture<Transaction> sendHalf(String body) {
+        return producer.sendInTransactionAsync(message(body).build());
+    }
+
+    private CompletableFuture<SendReceipt> sendDelayed(String body, Instant due) {
+        return producer.sendAsync(message(body).deliverAt(due).build());
+    }
+
+    private Stream<TicketRun> endedRanges() {
+        return ends.stream().flatMap(request -> request.getRunsList().stream());
+    }
+
     private List<Stored> batchedMessages() {
         return group.log().queue("t", 0);
     }
@@ -100,10 +113,10 @@ final class PendingMessageBatchesTest {
     @Test
     void messagesAreUnbatchedUntilTheBrokerSupportsTheirBatches() {
         time.advance(Duration.ofSeconds(6));
-        time.await(producer.sendInTransactionAsync(message("before").build()));
+        time.await(sendHalf("before"));
 
         enableBatchVersion2();
-        time.await(producer.sendInTransactionAsync(message("after").build()));
+        time.await(sendHalf("after"));
 
         assertThat(sentUnbatched()).containsExactly("before");
         assertThat(batchedMessages()).singleElement().satisfies(stored -> {
@@ -122,7 +135,7 @@ final class PendingMessageBatchesTest {
             sends.add(producer.sendAsync(message("now").build()));
             sends.add(producer.sendAsync(
                     message("later").deliverAfter(Duration.ofMinutes(30)).build()));
-            sends.add(producer.sendInTransactionAsync(message("half").build()));
+            sends.add(sendHalf("half"));
         }
         sends.forEach(time::await);
 
@@ -139,8 +152,7 @@ final class PendingMessageBatchesTest {
         Instant due = NOW.plusSeconds(60);
 
         List<CompletableFuture<SendReceipt>> sends = IntStream.range(0, 3)
-                .mapToObj(i -> producer.sendAsync(
-                        message("m" + i).deliverAt(due.minusMillis(i)).build()))
+                .mapToObj(i -> sendDelayed("m" + i, due.minusMillis(i)))
                 .toList();
         SendReceipt last = time.await(sends.get(2));
 
@@ -158,21 +170,18 @@ final class PendingMessageBatchesTest {
         enableBatchVersion2();
 
         List<CompletableFuture<?>> sends = List.of(
-                producer.sendAsync(
-                        message("under way").deliverAt(NOW.plusSeconds(60)).build()),
-                producer.sendAsync(
-                        message("open").deliverAt(NOW.plusSeconds(70)).build()),
-                producer.sendAsync(
-                        message("apart").deliverAt(NOW.plusSeconds(71)).build()),
-                producer.sendAsync(message("over").deliverAt(NOW).build()),
-                producer.sendAsync(message("far").deliverAt(Instant.MAX).build()),
+                sendDelayed("in flight", NOW.plusSeconds(60)),
+                sendDelayed("open", NOW.plusSeconds(70)),
+                sendDelayed("apart", NOW.plusSeconds(71)),
+                sendDelayed("over", NOW),
+                sendDelayed("far", Instant.MAX),
                 producer.sendInTransactionAsync(
                         message("both").deliverAt(NOW.plusSeconds(70)).build()),
                 producer.sendInTransactionAsync(
                         message("in order").messageGroup("g").build()));
         sends.forEach(time::await);
 
-        assertThat(batchedMessages()).extracting(Stored::body).containsExactly("under way", "open");
+        assertThat(batchedMessages()).extracting(Stored::body).containsExactly("in flight", "open");
         assertThat(sentUnbatched()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
     }
 
@@ -181,58 +190,48 @@ final class PendingMessageBatchesTest {
         enableBatchVersion2();
 
         IntStream.range(0, 100)
-                .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
-                        .thenCompose(Transaction::commitAsync))
+                .mapToObj(i -> sendHalf("m" + i).thenCompose(Transaction::commitAsync))
                 .toList()
                 .forEach(time::await);
 
         assertThat(ends).extracting(EndTransactionsRequest::getBrokerGroup).containsOnly("g1");
-        assertThat(ends)
-                .flatExtracting(EndTransactionsRequest::getRunsList)
-                .containsExactlyInAnyOrder(ticketRange(0, 1, true), ticketRange(1, 99, true));
+        assertThat(endedRanges()).containsExactlyInAnyOrder(ticketRange(0, 1, true), ticketRange(1, 99, true));
     }
 
     @Test
     void throttledEndTransactionIsRetriedIndividually() {
         enableBatchVersion2();
-        CompletableFuture<?> inFlight =
-                producer.sendInTransactionAsync(message("first").build());
+        CompletableFuture<?> inFlight = sendHalf("first");
         response.addFailures(FailedEnd.newBuilder()
                 .setNumber(1)
                 .setStatus(Status.newBuilder().setCode(Code.TOO_MANY_REQUESTS)));
 
         IntStream.range(0, 3)
-                .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
-                        .thenCompose(Transaction::commitAsync))
+                .mapToObj(i -> sendHalf("m" + i).thenCompose(Transaction::commitAsync))
                 .toList()
                 .forEach(time::await);
         time.await(inFlight);
 
-        assertThat(ends)
-                .flatExtracting(EndTransactionsRequest::getRunsList)
-                .containsExactly(ticketRange(1, 3, true), ticketRange(2, 1, true));
+        assertThat(endedRanges()).containsExactly(ticketRange(1, 3, true), ticketRange(2, 1, true));
     }
 
     @Test
     void failedTransactionEndDoesNotFailOthers() {
         enableBatchVersion2();
-        CompletableFuture<?> inFlight =
-                producer.sendInTransactionAsync(message("first").build());
+        CompletableFuture<?> inFlight = sendHalf("first");
         response.addFailures(FailedEnd.newBuilder()
                 .setNumber(1)
                 .setStatus(Status.newBuilder().setCode(Code.INVALID_TRANSACTION_ID)));
 
         List<CompletableFuture<Void>> ended = IntStream.range(0, 3)
-                .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
+                .mapToObj(i -> sendHalf("m" + i)
                         .thenCompose(transaction -> i < 2 ? transaction.commitAsync() : transaction.rollbackAsync()))
                 .toList();
         time.await(inFlight);
         time.await(ended.get(0));
         time.await(ended.get(2));
 
-        assertThat(ends)
-                .flatExtracting(EndTransactionsRequest::getRunsList)
-                .containsExactly(ticketRange(1, 2, true), ticketRange(3, 1, false));
+        assertThat(endedRanges()).containsExactly(ticketRange(1, 2, true), ticketRange(3, 1, false));
         assertThatThrownBy(() -> ArgosyClient.await(ended.get(1))).isInstanceOf(ArgosyException.Refused.class);
     }
 }

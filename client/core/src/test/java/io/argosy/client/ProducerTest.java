@@ -3,6 +3,8 @@ package io.argosy.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.client.internal.TopicRoute;
@@ -25,6 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,10 +40,9 @@ final class ProducerTest extends FakeClusterFixture {
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(replicasFor(test));
+        connect(replicasFor(test));
         cluster.topic("t", 4);
         cluster.topic("one", 1);
-        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     @Test
@@ -71,25 +73,25 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void changedRouteIsAppliedAndAnUnchangedOneIsNotReparsed() throws Exception {
-        BlockingQueue<TopicRoute> told = new LinkedBlockingQueue<>();
+        BlockingQueue<TopicRoute> routes = new LinkedBlockingQueue<>();
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "1"));
-            client.link().addRouteListener(told::add);
+            client.link().addRouteListener(routes::add);
             client.link().refreshRoute("t");
-            TopicRoute before = told.take();
+            TopicRoute before = routes.take();
             client.link().refreshRoute("t");
-            assertThat(told.take()).isSameAs(before);
+            assertThat(routes.take()).isSameAs(before);
 
             cluster.topic("t", 6);
             client.link().refreshRoute("t");
 
-            assertThat(told.take().queues()).hasSize(6);
+            assertThat(routes.take().queues()).hasSize(6);
             SendReceipt receipt = producer.send(textForQueue("t", 5, "2"));
             assertThat(receipt.queue()).isEqualTo(new QueueRef("t", "g1", 5));
 
             cluster.topic("t", 2);
             client.link().refreshRoute("t");
-            told.take();
+            routes.take();
             assertThatThrownBy(() -> producer.send(textForQueue("t", 5, "3")))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("has 2 queues");
@@ -99,12 +101,7 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void messagesThatArriveDuringAnInFlightRequestAreSentTogether() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
-        cluster.onSend((replica, request) -> {
-            if (request.getMessagesCount() == 1) {
-                Background.await(first);
-            }
-            return Optional.empty();
-        });
+        cluster.holdSends(first, request -> request.getMessagesCount() == 1);
         try (Producer producer = client.producer().build()) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
             sends.add(producer.sendAsync(text("one", "0")));
@@ -129,7 +126,7 @@ final class ProducerTest extends FakeClusterFixture {
         CountDownLatch first = new CountDownLatch(1);
         AtomicInteger busy = new AtomicInteger(1);
         cluster.onSend((replica, request) -> {
-            String body = request.getMessages(0).getBody().toStringUtf8();
+            String body = firstBody(request);
             if (body.equals("0")) {
                 Background.await(first);
             }
@@ -163,10 +160,7 @@ final class ProducerTest extends FakeClusterFixture {
         cluster.topic("orders", 10);
         cluster.topic("payments", 10);
         CountDownLatch first = new CountDownLatch(1);
-        cluster.onSend((replica, request) -> {
-            Background.await(first);
-            return Optional.empty();
-        });
+        cluster.holdSends(first, request -> true);
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(1, 4 << 20).build()) {
@@ -237,11 +231,8 @@ final class ProducerTest extends FakeClusterFixture {
         Set<Integer> queues = new HashSet<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 20; i++) {
-                queues.add(producer.send(Message.builder("t", "x".getBytes(UTF_8))
-                                .partitionKey("customer-7")
-                                .build())
-                        .queue()
-                        .queueId());
+                var message = Message.builder("t", "x".getBytes(UTF_8)).partitionKey("customer-7");
+                queues.add(producer.send(message.build()).queue().queueId());
             }
         }
 
@@ -272,7 +263,7 @@ final class ProducerTest extends FakeClusterFixture {
             assertThatThrownBy(() -> producer.send(text("t", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("ILLEGAL_MESSAGE_TAG")
-                    .satisfies(e -> assertThat(((ArgosyException) e).code()).isEqualTo(40004))
+                    .satisfies(hasCode(40004))
                     .satisfies(
                             e -> assertThat(((ArgosyException) e).retryable()).isFalse());
         }
@@ -284,12 +275,7 @@ final class ProducerTest extends FakeClusterFixture {
     void singleSenderDoesNotLingerButConcurrentSendersDo() throws Exception {
         CountDownLatch response = new CountDownLatch(1);
         List<CompletableFuture<SendReceipt>> others = new ArrayList<>();
-        cluster.onSend((replica, request) -> {
-            if (request.getMessages(0).getBody().toStringUtf8().equals("c")) {
-                Background.await(response);
-            }
-            return Optional.empty();
-        });
+        cluster.holdSends(response, request -> firstBody(request).equals("c"));
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
             producer.send(text("one", "a"));
             producer.send(text("one", "b"));
@@ -312,12 +298,7 @@ final class ProducerTest extends FakeClusterFixture {
     void outgoingRequestIncludesLingeringMessages() throws Exception {
         cluster.topic("wide", 3);
         CountDownLatch first = new CountDownLatch(1);
-        cluster.onSend((replica, request) -> {
-            if (request.getMessages(0).getBody().toStringUtf8().equals("0")) {
-                Background.await(first);
-            }
-            return Optional.empty();
-        });
+        cluster.holdSends(first, request -> firstBody(request).equals("0"));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer()
                 .linger(Duration.ofMinutes(1))
@@ -348,13 +329,8 @@ final class ProducerTest extends FakeClusterFixture {
             producer.flush();
 
             assertThat(sends.get(0)).isCompleted();
-            assertThatThrownBy(sends.get(1)::join)
-                    .cause()
-                    .satisfies(e -> assertThat(((ArgosyException) e).code()).isEqualTo(Code.ILLEGAL_MESSAGE_TAG_VALUE));
-            assertThatThrownBy(sends.get(2)::join)
-                    .cause()
-                    .satisfies(e -> assertThat(((ArgosyException) e).code())
-                            .isEqualTo(Code.ILLEGAL_MESSAGE_PROPERTY_KEY_VALUE));
+            assertThatThrownBy(sends.get(1)::join).cause().satisfies(hasCode(Code.ILLEGAL_MESSAGE_TAG_VALUE));
+            assertThatThrownBy(sends.get(2)::join).cause().satisfies(hasCode(Code.ILLEGAL_MESSAGE_PROPERTY_KEY_VALUE));
             assertThat(sends.get(3).join().queueOffset()).isEqualTo(1);
         }
     }
@@ -373,9 +349,9 @@ final class ProducerTest extends FakeClusterFixture {
     void emptyAndOversizedBodiesAreRejectedLocally() {
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(Message.of("t", new byte[0])))
-                    .satisfies(e -> assertThat(((ArgosyException) e).code()).isEqualTo(41302));
+                    .satisfies(hasCode(41302));
             assertThatThrownBy(() -> producer.send(Message.of("t", new byte[(4 << 20) + 1])))
-                    .satisfies(e -> assertThat(((ArgosyException) e).code()).isEqualTo(41301));
+                    .satisfies(hasCode(41301));
             producer.send(Message.of("t", new byte[4 << 20]));
         }
 
@@ -393,8 +369,7 @@ final class ProducerTest extends FakeClusterFixture {
             producer.send(text("t", "first"));
             await().untilAsserted(() -> {
                 producer.send(text("t", "x"));
-                assertThat(cluster.arrivals.get(cluster.arrivals.size() - 1).replica())
-                        .isEqualTo(2);
+                assertThat(lastReplica()).isEqualTo(2);
             });
         }
     }
@@ -415,9 +390,7 @@ final class ProducerTest extends FakeClusterFixture {
                 }
             }
             producer.flush();
-            for (CompletableFuture<SendReceipt> send : sends) {
-                send.get();
-            }
+            sends.forEach(CompletableFuture::join);
         }
 
         List<String> bodies = cluster.storedMessages("one").stream()
@@ -443,8 +416,7 @@ final class ProducerTest extends FakeClusterFixture {
             producer.send(text("one", "warm"));
             await().untilAsserted(() -> {
                 producer.send(text("one", "warm too"));
-                assertThat(cluster.arrivals.get(cluster.arrivals.size() - 1).replica())
-                        .isEqualTo(1);
+                assertThat(lastReplica()).isEqualTo(1);
             });
             cluster.onSend((replica, request) -> {
                 if (replica == 1) {
@@ -459,8 +431,7 @@ final class ProducerTest extends FakeClusterFixture {
             cluster.leader(3);
 
             assertThat(send).succeedsWithin(Duration.ofMinutes(2));
-            assertThat(cluster.arrivals.get(cluster.arrivals.size() - 1).replica())
-                    .isEqualTo(3);
+            assertThat(lastReplica()).isEqualTo(3);
         } finally {
             thawed.countDown();
         }
@@ -487,31 +458,14 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void sendListenerIsNotifiedEvenIfAnotherThrew() {
         List<SendReceipt> receipts = new CopyOnWriteArrayList<>();
-        SendListener good = new SendListener() {
-            @Override
-            public void stored(SendReceipt receipt) {
-                receipts.add(receipt);
+        Consumer<SendReceipt> throwing = receipt -> {
+            if (receipt.queueOffset() == 1) {
+                throw new IllegalStateException("an exception in the application");
             }
-
-            @Override
-            public void failed(ArgosyException failure) {
-                throw new AssertionError(failure);
-            }
+            throw new AssertionError("an error in the application");
         };
-        SendListener bad = new SendListener() {
-            @Override
-            public void stored(SendReceipt receipt) {
-                if (receipt.queueOffset() == 1) {
-                    throw new IllegalStateException("a fault of the user's");
-                }
-                throw new AssertionError("an error of the user's");
-            }
-
-            @Override
-            public void failed(ArgosyException failure) {
-                throw new AssertionError(failure);
-            }
-        };
+        SendListener good = new Listener(receipts::add, failure -> fail(failure));
+        SendListener bad = new Listener(throwing, failure -> fail(failure));
         try (Producer producer = client.producer().linger(Duration.ofMillis(5)).build()) {
             producer.sendAsync(text("one", "0"), good);
             producer.sendAsync(text("one", "1"), bad);
@@ -527,17 +481,7 @@ final class ProducerTest extends FakeClusterFixture {
     void sendListenerIsNotifiedOfRejections() {
         List<ArgosyException> failures = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
-            producer.sendAsync(text("one", ""), new SendListener() {
-                @Override
-                public void stored(SendReceipt receipt) {
-                    throw new AssertionError(receipt);
-                }
-
-                @Override
-                public void failed(ArgosyException failure) {
-                    failures.add(failure);
-                }
-            });
+            producer.sendAsync(text("one", ""), new Listener(receipt -> fail("stored: " + receipt), failures::add));
         }
 
         assertThat(failures).singleElement().isInstanceOf(ArgosyException.Refused.class);
@@ -545,7 +489,7 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void sendOnAFullBufferFailsOrBlocksAsConfigured() throws Exception {
-        // Known beforehand: the first look-up of a young process can take longer than a send may block here.
+        // Fetch the route first: a new process's first lookup can take longer than a send may block here.
         assertThat(client.queues("one")).isNotEmpty();
         cluster.pause();
         try (Producer impatient =
@@ -560,10 +504,8 @@ final class ProducerTest extends FakeClusterFixture {
                     .hasCauseInstanceOf(ArgosyException.BufferFull.class);
             assertThat(sends.size()).isBetween(30, 50);
             assertThat(impatient.bufferedBytes()).isLessThanOrEqualTo(50_000);
-            cluster.resume(1);
-            for (CompletableFuture<SendReceipt> send : sends) {
-                send.get();
-            }
+            cluster.leader(1);
+            sends.forEach(CompletableFuture::join);
             await().until(() -> impatient.bufferedBytes() == 0);
         }
     }
@@ -583,7 +525,7 @@ final class ProducerTest extends FakeClusterFixture {
             assertThatThrownBy(() -> producer.sendOneWay(text("one", "z")))
                     .isInstanceOf(ArgosyException.BufferFull.class)
                     .satisfies(e -> assertThat(e.getStackTrace()).isNotEmpty());
-            cluster.resume(1);
+            cluster.leader(1);
             assertThat(taken.join().queueOffset()).isEqualTo(1);
         }
     }
@@ -608,7 +550,7 @@ final class ProducerTest extends FakeClusterFixture {
         assertNotReachable(FakeCluster.clientBuilder(cluster.endpoints()).tls(true), "TLS");
     }
 
-    /** On a slow machine the time of the first sends is over before the reason is known. */
+    /** On a slow machine, the first sends time out before the reason is known. */
     private static void assertNotReachable(ArgosyClient.Builder wrong, String reason) {
         try (ArgosyClient lost = wrong.build();
                 Producer producer =
@@ -623,23 +565,12 @@ final class ProducerTest extends FakeClusterFixture {
     void waitingInsideACallbackIsRejectedInsteadOfHanging() throws Exception {
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "warm"));
-            CompletableFuture<Throwable> inside = new CompletableFuture<>();
             CountDownLatch go = new CountDownLatch(1);
-            cluster.onSend((replica, request) -> {
-                Background.await(go);
-                return Optional.empty();
-            });
-            var chained = producer.sendAsync(text("t", "a")).thenRun(() -> {
-                try {
-                    producer.send(text("t", "b"));
-                    inside.complete(new AssertionError("was not refused"));
-                } catch (RuntimeException e) {
-                    inside.complete(e);
-                }
-            });
+            cluster.holdSends(go, request -> true);
+            CompletableFuture<Throwable> inside = producer.sendAsync(text("t", "a"))
+                    .thenApply(receipt -> catchThrowable(() -> producer.send(text("t", "b"))));
             go.countDown();
             assertThat(inside.get()).isInstanceOf(IllegalStateException.class);
-            chained.get();
         }
     }
 
@@ -652,13 +583,11 @@ final class ProducerTest extends FakeClusterFixture {
         }
         producer.close();
 
-        for (CompletableFuture<SendReceipt> send : sends) {
-            assertThat(send).isCompleted();
-        }
+        assertThat(sends).allSatisfy(send -> assertThat(send).isCompleted());
         assertThatThrownBy(() -> producer.send(text("one", "late"))).isInstanceOf(ArgosyException.Closed.class);
     }
 
-    /** A good-bye has one second, which a slow machine may miss. */
+    /** The notification times out after one second, which a slow machine may exceed. */
     @Test
     void producerNotifiesTheBrokerOnClose() {
         await().until(() -> {
@@ -708,6 +637,28 @@ final class ProducerTest extends FakeClusterFixture {
                 assertThat(receipt.queue().queueId()).isEqualTo(queue);
                 assertThat(cluster.storedMessages("wide", queue)).hasSize(1);
             }
+        }
+    }
+
+    private int lastReplica() {
+        int last = cluster.arrivals.size() - 1;
+        return cluster.arrivals.get(last).replica();
+    }
+
+    private static Consumer<Throwable> hasCode(int code) {
+        return failure -> assertThat(((ArgosyException) failure).code()).isEqualTo(code);
+    }
+
+    private record Listener(Consumer<SendReceipt> onStored, Consumer<ArgosyException> onFailed)
+            implements SendListener {
+        @Override
+        public void stored(SendReceipt receipt) {
+            onStored.accept(receipt);
+        }
+
+        @Override
+        public void failed(ArgosyException failure) {
+            onFailed.accept(failure);
         }
     }
 

@@ -21,8 +21,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws IOException {
-        cluster = new FakeCluster(1);
-        client = FakeCluster.longTimeoutClient(cluster.endpoints());
+        connect(1);
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */

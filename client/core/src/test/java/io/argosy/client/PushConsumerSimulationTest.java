@@ -8,8 +8,6 @@ import io.argosy.wire.protocol.LeaseRenewalTerms;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The push consumer's prefetching and lease renewal, in virtual time. */
@@ -20,19 +18,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     private final SimulatedGroup group = cluster.group("g1", 3);
     private final List<Long> firstDeliveries = new ArrayList<>();
     private final List<Long> secondDeliveries = new ArrayList<>();
-    private ArgosyClient client;
-
-    @BeforeEach
-    void connect() {
-        cluster.topic("t", 1);
-        client = newClient("g1-1;g1-2;g1-3");
-        time.await(client.link().route("t", Duration.ofSeconds(5)));
-    }
-
-    @AfterEach
-    void assertNoTaskThrew() {
-        assertThat(time.taskFailures()).isEmpty();
-    }
+    private final ArgosyClient client = connect("g1-1;g1-2;g1-3", 1);
 
     private void publish(int messages) {
         Producer producer = client.producer().build();
@@ -57,8 +43,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     private PushConsumer holdOneMessage(Duration perMessage) {
         publish(1);
         PushConsumer slow = consumer(perMessage, firstDeliveries).build();
-        assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> slow.cachedMessages() == 1))
-                .isTrue();
+        assertWithin(Duration.ofSeconds(5), () -> slow.cachedMessages() == 1);
         return slow;
     }
 
@@ -83,8 +68,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         publish(5_000);
         PushConsumer fast = consumer(Duration.ofMillis(1), firstDeliveries).build();
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(3), () -> fast.cachedMessages() > 500))
-                .isTrue();
+        assertWithin(Duration.ofSeconds(3), () -> fast.cachedMessages() > 500);
     }
 
     @Test
@@ -182,8 +166,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
                 .threads(SimulatedExecutor.serial(time, Duration.ofSeconds(10).toNanos())
                         .terminatingAfter(LeaseRenewalTerms.LEASE.multipliedBy(3)))
                 .build();
-        assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> closing.cachedMessages() == 1))
-                .isTrue();
+        assertWithin(Duration.ofSeconds(5), () -> closing.cachedMessages() == 1);
         consumer(FAST_PROCESSING, secondDeliveries).build();
 
         // The interrupt skips the wait for the termination notice, during which no virtual time would pass.

@@ -23,10 +23,8 @@ class TraceContextTest {
 
     private static Message withSendSpan(Message message) {
         Scope scope = Span.wrap(SEND_SPAN).makeCurrent();
-        try {
+        try (scope) {
             return message.withTraceContext();
-        } finally {
-            scope.close();
         }
     }
 

@@ -1,6 +1,5 @@
 package io.argosy.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -24,16 +23,15 @@ final class TransactionsTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new FakeCluster(1);
+        connect(1);
         cluster.topic("payments", 2);
-        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     @Test
     void halfMessageIsInvisibleUntilCommit() {
         try (Producer producer = client.producer().build()) {
-            Transaction kept = producer.sendInTransaction(payment("kept"));
-            Transaction dropped = producer.sendInTransaction(payment("dropped"));
+            Transaction kept = producer.sendInTransaction(text("payments", "kept"));
+            Transaction dropped = producer.sendInTransaction(text("payments", "dropped"));
             assertThat(cluster.storedMessages("payments")).isEmpty();
 
             kept.commit();
@@ -57,7 +55,8 @@ final class TransactionsTest extends FakeClusterFixture {
         List<CompletableFuture<Void>> ends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 1_000; i++) {
-                ends.add(producer.sendInTransactionAsync(payment("p" + i)).thenCompose(Transaction::commitAsync));
+                ends.add(producer.sendInTransactionAsync(text("payments", "p" + i))
+                        .thenCompose(Transaction::commitAsync));
             }
             ends.forEach(CompletableFuture::join);
         }
@@ -100,11 +99,9 @@ final class TransactionsTest extends FakeClusterFixture {
             assertThat(end.getSource()).isEqualTo(TransactionSource.SOURCE_SERVER_CHECK);
             assertThat(end.getTopic().getName()).isEqualTo("payments");
             assertThat(end.getTransactionId()).isEqualTo("transaction-" + end.getMessageId());
+            boolean done = end.getMessageId().equals("done");
             assertThat(end.getResolution())
-                    .isEqualTo(
-                            end.getMessageId().equals("done")
-                                    ? TransactionResolution.COMMIT
-                                    : TransactionResolution.ROLLBACK);
+                    .isEqualTo(done ? TransactionResolution.COMMIT : TransactionResolution.ROLLBACK);
         });
     }
 
@@ -118,9 +115,5 @@ final class TransactionsTest extends FakeClusterFixture {
                                 .setSystemProperties(
                                         SystemProperties.newBuilder().setMessageId(id))))
                 .build();
-    }
-
-    private static Message payment(String body) {
-        return Message.of("payments", body.getBytes(UTF_8));
     }
 }

@@ -24,10 +24,7 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner signer, Duration 
 
     private static final long RETRY_MILLIS = 20;
 
-    /**
-     * How long an admin operation waits for the name servers' routes to show its change. The operation still succeeds
-     * if this time expires.
-     */
+    /** How long an operation waits for the routes to show its change. It still succeeds after this timeout. */
     private static final Duration ROUTE_TIMEOUT = Duration.ofSeconds(2);
 
     public AdminCalls withTimeout(Duration other) {

@@ -38,10 +38,7 @@ final class BrokerGroupReplicas {
     private volatile List<HostPort> replicas = List.of();
     private volatile @Nullable HostPort leader;
 
-    /**
-     * How long this broker group's replicas have been reporting that there is no leader. Negative if the latest report
-     * named a leader.
-     */
+    /** How long the replicas have been reporting no leader. Negative if the latest report named one. */
     private volatile long leaderlessNanos = -1;
 
     private long leaderlessSinceNanos;
@@ -61,10 +58,7 @@ final class BrokerGroupReplicas {
         return replicas;
     }
 
-    /**
-     * Returns the highest version of the message batch format that a replica of this broker group has said it supports,
-     * or 0 if no replica has said so yet.
-     */
+    /** Returns the highest batch format version that a replica has announced, or 0 if none has yet. */
     int batchVersion() {
         return batchVersion;
     }
@@ -158,10 +152,7 @@ final class BrokerGroupReplicas {
         return pickReplica(replicas, roundRobin, tried, connections);
     }
 
-    /**
-     * Picks a replica that is not in {@code others}. Prefers replicas with a working connection, and gives the leader
-     * no priority.
-     */
+    /** Picks a replica outside {@code others}. Prefers working connections, and gives the leader no priority. */
     Optional<HostPort> pickExcluding(Set<HostPort> others, ConnectionPool connections) {
         return pickReplica(replicas, roundRobin, others, connections);
     }

@@ -67,19 +67,13 @@ public final class BrokerSessions implements AutoCloseable {
             return Optional.empty();
         }
 
-        /**
-         * Returns the settings that are specific to this producer or consumer, such as its topics. The caller adds the
-         * fields that all clients send.
-         */
+        /** Returns this producer's or consumer's own settings, such as topics. The caller adds the common fields. */
         Settings.Builder settings();
 
         /** Applies the settings that the server sent. Called on a network thread. */
         void onSettings(Settings settings);
 
-        /**
-         * Handles a broker's request to verify a consumer: passes the enclosed test message to the consumer's listener,
-         * and returns the listener's result.
-         */
+        /** Passes the broker's test message to the consumer's listener, and returns the listener's result. */
         default CompletableFuture<Status> verifyConsumption(VerifyMessageCommand command) {
             return CompletableFuture.completedFuture(
                     Status.newBuilder().setCode(Code.NOT_IMPLEMENTED).build());
@@ -115,10 +109,7 @@ public final class BrokerSessions implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends this client's settings again to every broker group with which it has a session, for example because its
-     * list of topics changed.
-     */
+    /** Resends the settings on every session, for example because the list of topics has changed. */
     public void resendSettings() {
         streams.values().forEach(GroupSession::sendSettings);
     }
@@ -144,10 +135,7 @@ public final class BrokerSessions implements AutoCloseable {
         }
     }
 
-    /**
-     * Tells the brokers that this producer or consumer is closing, so that a consumer's unacknowledged messages are
-     * redelivered promptly. Then closes all sessions.
-     */
+    /** Notifies the brokers, so that they promptly redeliver unacknowledged messages, and closes all sessions. */
     @Override
     public void close() {
         if (closed) {
@@ -221,10 +209,7 @@ public final class BrokerSessions implements AutoCloseable {
             this.brokerGroup = brokerGroup;
         }
 
-        /**
-         * Opens the Telemetry gRPC stream to a replica and sends the client's settings on it, unless the stream is
-         * already open.
-         */
+        /** Opens the Telemetry stream and sends the client's settings, unless the stream is already open. */
         void open() {
             synchronized (this) {
                 if (call != null || ended || link.isClosed()) {
@@ -301,10 +286,7 @@ public final class BrokerSessions implements AutoCloseable {
         }
     }
 
-    /**
-     * One Telemetry gRPC stream to one broker, on which the client sends its settings and receives the broker's
-     * commands.
-     */
+    /** One Telemetry stream, which carries the client's settings and the broker's commands. */
     private final class TelemetryCall implements GrpcCall.Listener<TelemetryCommand> {
         private final GroupSession stream;
         private final GrpcCall<TelemetryCommand, TelemetryCommand> call;

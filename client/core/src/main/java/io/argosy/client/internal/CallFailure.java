@@ -3,10 +3,7 @@ package io.argosy.client.internal;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The failure of an RPC. It has no stack trace, because the stack of the network thread that detected the failure is
- * not informative.
- */
+/** The failure of an RPC. It has no stack trace, because the network thread's stack is not informative. */
 public final class CallFailure extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -59,10 +56,7 @@ public final class CallFailure extends RuntimeException {
         return followsUnknownOutcome || kind == Kind.UNKNOWN_OUTCOME;
     }
 
-    /**
-     * Returns whether a server rejected the request's last attempt with a permanent error code, so that resending the
-     * same request is pointless.
-     */
+    /** Returns whether a server rejected the last attempt with a permanent error, so that a retry is pointless. */
     public boolean isRejection() {
         return kind == Kind.REFUSED && code != 0;
     }

@@ -12,10 +12,7 @@ public interface ClientScheduler {
         return ticker().nanoTime();
     }
 
-    /**
-     * Runs the task once after the delay. The task runs even if {@link #stop} has been called, because operations in
-     * progress rely on such tasks to complete.
-     */
+    /** Runs the task once after the delay, even after {@link #stop}, because operations in progress rely on it. */
     void schedule(long delayNanos, Runnable task);
 
     /** Runs the task periodically, until the returned action is run or {@link #stop} is called. */

@@ -84,10 +84,7 @@ public final class ClusterLink implements AutoCloseable {
         return tryScheduleNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }
 
-    /**
-     * Schedules the task on the timer thread, with the delay in nanoseconds. Returns false, without scheduling the
-     * task, if the client is closed.
-     */
+    /** Schedules the task on the timer thread. Returns false instead if the client is closed. */
     public boolean tryScheduleNanos(long delayNanos, Runnable task) {
         if (closed) {
             return false;
@@ -194,10 +191,7 @@ public final class ClusterLink implements AutoCloseable {
 
     // --- Server selection.
 
-    /**
-     * Picks the server for a request's next attempt, excluding those in {@code tried}. Returns empty if all servers
-     * were tried.
-     */
+    /** Picks a server for the next attempt that is not in {@code tried}, if there is one. */
     Optional<HostPort> pickServer(RequestTarget target, Set<HostPort> tried) {
         if (target instanceof RequestTarget.Group wanted) {
             return leaders.pickReplica(wanted.name(), tried);
@@ -217,10 +211,7 @@ public final class ClusterLink implements AutoCloseable {
         return leaders.leader(group);
     }
 
-    /**
-     * Returns the broker group's UUID, or empty bytes if it is not known yet. The UUID changes if the group is deleted
-     * and created again under the same name.
-     */
+    /** Returns the broker group's UUID, or empty bytes if it is not known yet. A recreated group has a new UUID. */
     public ByteString uuid(String group) {
         return leaders.uuid(group);
     }
@@ -247,10 +238,7 @@ public final class ClusterLink implements AutoCloseable {
         return leaders.batchVersion(group) >= CompactBatch.VERSION_2;
     }
 
-    /**
-     * Stops treating a failed or unresponsive server as its broker group's leader, until a later leader lookup names
-     * that server again.
-     */
+    /** Stops treating a failed or unresponsive server as the leader, until a later lookup names it again. */
     void invalidateLeader(RequestTarget target, HostPort server) {
         if (target instanceof RequestTarget.Group wanted) {
             leaders.invalidateLeader(wanted.name(), server);
@@ -292,10 +280,7 @@ public final class ClusterLink implements AutoCloseable {
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    /**
-     * Returns all broker groups and starts tracking their leaders. Requests can then also go to broker groups that host
-     * none of this client's topics.
-     */
+    /** Returns all broker groups and tracks their leaders, even if they host none of this client's topics. */
     CompletableFuture<List<GroupView>> discoverGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {
             leaders.trackGroups(cluster);
@@ -335,10 +320,7 @@ public final class ClusterLink implements AutoCloseable {
         return routes;
     }
 
-    /**
-     * Closes all connections, which fails the RPCs in flight. RPCs that would otherwise have been retried fail with the
-     * failure kind {@code CLOSED}.
-     */
+    /** Closes all connections, which fails the RPCs in flight. Retryable RPCs fail with the kind {@code CLOSED}. */
     @Override
     public void close() {
         closed = true;

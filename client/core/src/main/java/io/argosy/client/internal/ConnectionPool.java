@@ -20,10 +20,7 @@ final class ConnectionPool {
     private final ChannelFactory channelFactory;
     private final Consumer<HostPort> onConnectionLost;
     private final Map<HostPort, ManagedChannel> channels = new ConcurrentHashMap<>();
-    /**
-     * The servers whose connection has failed and has not yet been reestablished. A server stays in this set while a
-     * reconnect is in progress.
-     */
+    /** The servers whose connection has failed. A server stays in this set until a reconnect has succeeded. */
     private final Set<HostPort> failedServers = ConcurrentHashMap.newKeySet();
 
     private volatile boolean closed;

@@ -77,10 +77,7 @@ final class FailoverCall<Q, R> {
         link.schedule(Math.min(leftNanos, link.backoffMillis(retryRound++) * 1_000_000), this::attempt);
     }
 
-    /**
-     * Reports the failure to the callback on the timer thread. Calling it directly could run the callback before the
-     * method that started the RPC has returned.
-     */
+    /** Uses the timer thread, so that the callback does not run inside the method that starts the RPC. */
     private void fail(CallFailure failure) {
         link.schedule(0, () -> callback.failed(failure));
     }

@@ -38,15 +38,9 @@ public final class FetchStreamClient implements AutoCloseable {
 
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SHORT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    /**
-     * How long the client avoids fetching from a replica that did not have a requested message or returned corrupt
-     * data.
-     */
+    /** How long to avoid a replica that lacked a requested message or returned corrupt data. */
     private static final long AVOID_REPLICA_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /**
-     * How many times a fetch request may be answered with "this replica lacks the message" before the client stops
-     * trying other replicas and passes the error on.
-     */
+    /** How often replicas may report that they lack a message before the client passes the error on. */
     private static final int MISSING_DATA_MAX = 9;
 
     private final ClusterLink link;
@@ -58,10 +52,7 @@ public final class FetchStreamClient implements AutoCloseable {
     // object's monitor.
     private final Map<Long, PendingFetch> pendingFetches = new LinkedHashMap<>();
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
-    /**
-     * The open Fetch gRPC stream, or null if there is none. While it is null, the next stream is opened no earlier than
-     * {@link #reopenNanos}.
-     */
+    /** The open Fetch stream. If null, the next one is opened no earlier than {@link #reopenNanos}. */
     private @Nullable Stream stream;
 
     private long reopenNanos;
@@ -124,10 +115,7 @@ public final class FetchStreamClient implements AutoCloseable {
         pendingFetches.remove(fetch.correlationId);
     }
 
-    /**
-     * Moves fetching to another replica, and avoids the current replica for a while. Called when the current replica
-     * has returned corrupt data.
-     */
+    /** Moves fetching to another replica for a while, because the current one has returned corrupt data. */
     public synchronized void avoidCurrentServer() {
         if (stream != null) {
             abandonStream(stream, true, 0);
@@ -145,10 +133,7 @@ public final class FetchStreamClient implements AutoCloseable {
 
     // --- The following methods are called with this object's lock held.
 
-    /**
-     * Closes the given gRPC stream. The unanswered fetch requests are resent on a new stream, which opens after
-     * {@code waitNanos}.
-     */
+    /** Closes the stream. Pending requests are resent on a new stream, which opens after {@code waitNanos}. */
     private void abandonStream(Stream left, boolean avoid, long waitNanos) {
         if (avoid) {
             avoidedUntilNanos.put(left.server, link.nanoTime() + AVOID_REPLICA_NANOS);
@@ -209,10 +194,7 @@ public final class FetchStreamClient implements AutoCloseable {
         return CHECK_NANOS;
     }
 
-    /**
-     * Returns whether the server has been silent for too long. Even without new messages, a healthy server responds
-     * when a long poll's wait time ends.
-     */
+    /** Even without new messages, a healthy server responds when a long poll's wait time ends. */
     private boolean isUnresponsive(Stream current) {
         long timeoutNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
         return link.nanoTime() - current.waitStartNanos >= timeoutNanos;
@@ -280,10 +262,7 @@ public final class FetchStreamClient implements AutoCloseable {
 
         private final HostPort server;
         private final GrpcCall<FetchRequest, ParsedFetchResponse> call;
-        /**
-         * The time at which this stream began to wait for its next response, used to detect an unresponsive replica.
-         * Guarded by the enclosing object's monitor.
-         */
+        /** When this stream began to wait for its next response. Guarded by the enclosing object's monitor. */
         private long waitStartNanos = link.nanoTime();
 
         Stream(HostPort server) {

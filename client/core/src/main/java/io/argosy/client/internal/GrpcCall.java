@@ -71,20 +71,14 @@ final class GrpcCall<Q, R> {
     private final Spec<Q, R> spec;
     private final Listener<R> listener;
 
-    /**
-     * Runs the operations on the underlying gRPC call one at a time, and thereby guards the {@code state} and
-     * {@code call} fields.
-     */
+    /** Serializes the operations on the gRPC call, and thereby guards {@code state} and {@code call}. */
     private final SynchronizationContext serializer =
             new SynchronizationContext((thread, failure) -> onGrpcException(failure));
 
     private State state = State.NEW;
     private @Nullable ClientCall<Q, R> call;
 
-    /**
-     * Runs the listener's callbacks one at a time, and thereby guards the {@link #finished} flag, which records that the
-     * call has ended.
-     */
+    /** Serializes the listener's callbacks, and thereby guards {@link #finished}. */
     private final SynchronizationContext events =
             new SynchronizationContext((thread, failure) -> onListenerException(failure));
 

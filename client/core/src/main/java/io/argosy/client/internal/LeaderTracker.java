@@ -51,10 +51,7 @@ final class LeaderTracker {
      */
     private final Set<String> groupsInRecheck = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The broker groups that may have left the cluster: they are unreachable, and the latest cluster description does
-     * not list them.
-     */
+    /** The broker groups that are unreachable and missing from the latest cluster description. */
     private final Set<String> possiblyRemovedGroups = ConcurrentHashMap.newKeySet();
 
     private final UnresponsiveLeaderDetector stallDetector;
@@ -70,10 +67,7 @@ final class LeaderTracker {
         return groups.computeIfAbsent(name, BrokerGroupReplicas::new);
     }
 
-    /**
-     * Picks the replica for a request's next attempt, excluding those in {@code tried}. Returns empty if all replicas
-     * were tried.
-     */
+    /** Picks a replica for the next attempt that is not in {@code tried}, if there is one. */
     Optional<HostPort> pickReplica(String group, Set<HostPort> tried) {
         return group(group).pickReplica(tried, link.connections());
     }
@@ -97,10 +91,7 @@ final class LeaderTracker {
         return group.isUnresponsive() || down == replicas.size() || group.lacksMajority(down);
     }
 
-    /**
-     * Returns the broker group's UUID, or empty bytes if it is not known yet. The UUID changes if the group is deleted
-     * and created again under the same name.
-     */
+    /** Returns the broker group's UUID, or empty bytes if it is not known yet. A recreated group has a new UUID. */
     ByteString uuid(String name) {
         return group(name).uuid();
     }
@@ -124,10 +115,7 @@ final class LeaderTracker {
 
     // --- The following methods handle events that suggest a leader change.
 
-    /**
-     * Stops treating a failed or unresponsive server as its broker group's leader, and starts looking for the leader. A
-     * later lookup may name the same server again.
-     */
+    /** Stops treating a failed or unresponsive server as the leader, and starts a lookup that may name it again. */
     void invalidateLeader(String name, HostPort server) {
         BrokerGroupReplicas group = group(name);
         group.invalidateLeader(server);

@@ -26,18 +26,12 @@ final class NettyChannelFactory implements ChannelFactory {
     private static final long KEEP_ALIVE_SECONDS = 10;
 
     private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 3;
-    /**
-     * The maximum size of one gRPC response that the client accepts. It is large enough for a full batch of
-     * maximum-size messages.
-     */
+    /** Large enough for a response with a full batch of maximum-size messages. */
     private static final int INBOUND_BYTES_MAX = 256 << 20;
 
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
-    /**
-     * The gRPC user agent. Brokers use it to recognize this client, to which they may send more than the usual 32
-     * messages per response.
-     */
+    /** Lets brokers recognize this client, to which they may send more than the usual 32 messages per response. */
     private static final String USER_AGENT = "argosy-client/" + RequestHeaderSigner.VERSION;
 
     private final Optional<SslContext> tls;

@@ -7,9 +7,7 @@ package io.argosy.client.internal;
  */
 final class RecurringCheck {
 
-    /**
-     * The delay that the monitoring task returns when nothing is left to monitor, so that no further run is scheduled.
-     */
+    /** The delay that the task returns when it needs no further run. */
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long RETRY_NANOS = 50_000_000;
@@ -36,10 +34,7 @@ final class RecurringCheck {
         this.check = check;
     }
 
-    /**
-     * Schedules the monitoring task to run after the given number of nanoseconds, unless it is already scheduled to run
-     * sooner.
-     */
+    /** Schedules the task after the delay, unless it is already scheduled to run sooner. */
     void scheduleWithin(long nanos) {
         long wantedNanos = link.nanoTime() + nanos;
         synchronized (this) {

@@ -6,10 +6,7 @@ public sealed interface RequestTarget {
     /** Any replica of a broker group, preferably the leader. */
     record Group(String name) implements RequestTarget {}
 
-    /**
-     * A target for requests that any server can answer. The configured bootstrap servers are tried first, then all
-     * known broker replicas.
-     */
+    /** Any server. The bootstrap servers are tried first, then all known replicas. */
     record AnyServer() implements RequestTarget {}
 
     AnyServer ANY_SERVER = new AnyServer();

@@ -15,10 +15,7 @@ public interface ResponseCallback<R> {
      */
     default void onUnknownOutcome() {}
 
-    /**
-     * Returns whether the caller has given up on the request, which then fails as if it had timed out. Checked before
-     * each attempt.
-     */
+    /** Checked before each attempt. A request that the caller has abandoned fails as if it had timed out. */
     default boolean isAbandoned() {
         return false;
     }

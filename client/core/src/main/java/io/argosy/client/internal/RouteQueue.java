@@ -11,10 +11,7 @@ import io.argosy.proto.v2.Resource;
  */
 public record RouteQueue(String topic, String group, int queueId, boolean readable, boolean writable) {
 
-    /**
-     * Builds the protobuf {@code MessageQueue} that identifies a queue in a request. Only the topic, broker group and
-     * queue ID are set, because servers read nothing else.
-     */
+    /** Sets only the topic, broker group and queue ID, because servers read nothing else. */
     public static MessageQueue toProto(String namespace, String topic, String group, int queueId) {
         return MessageQueue.newBuilder()
                 .setTopic(resource(namespace, topic))

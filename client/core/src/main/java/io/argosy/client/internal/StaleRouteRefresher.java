@@ -21,20 +21,14 @@ import java.util.function.Supplier;
 @SuppressWarnings("FutureReturnValueIgnored") // Safe: failures are handled in whenComplete callbacks.
 public final class StaleRouteRefresher {
 
-    /**
-     * The delays before the successive lookups of a topic's route. The length of the list is the maximum number of
-     * lookups.
-     */
+    /** The delay before each lookup of a topic's route. The list's length limits the number of lookups. */
     private static final List<Integer> BACKOFF_MILLIS = List.of(0, 100, 200, 400, 800, 1_600);
 
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
     private final ClusterLink link;
 
-    /**
-     * The route lookups in flight, by topic. Requests that are rejected at the same time for one topic share one
-     * lookup.
-     */
+    /** The lookups in flight, by topic. Requests that are rejected at the same time share one lookup. */
     private final Map<String, CompletableFuture<Boolean>> lookups = new ConcurrentHashMap<>();
 
     private final Set<String> watchedTopics = ConcurrentHashMap.newKeySet();
@@ -122,10 +116,7 @@ public final class StaleRouteRefresher {
         }
     }
 
-    /**
-     * Fetches the topic's route again. The future yields false if a server rejected the lookup or the client is closed,
-     * and true otherwise.
-     */
+    /** Fetches the route again. Yields false only if a server rejected the lookup or the client is closed. */
     private CompletableFuture<Boolean> lookUp(String topic) {
         CompletableFuture<Boolean> lookup = new CompletableFuture<>();
         CompletableFuture<Boolean> shared = lookups.putIfAbsent(topic, lookup);

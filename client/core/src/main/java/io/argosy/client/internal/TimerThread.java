@@ -50,10 +50,7 @@ final class TimerThread implements ClientScheduler {
         };
     }
 
-    /**
-     * Wraps a task so that its exceptions are caught and logged. An uncaught exception would go unnoticed, and would
-     * cancel all further runs of a periodic task.
-     */
+    /** An uncaught exception would go unnoticed, and would cancel all further runs of a periodic task. */
     private static Runnable loggingFailures(Runnable task) {
         return () -> {
             try {

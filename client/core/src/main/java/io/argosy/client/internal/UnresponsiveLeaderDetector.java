@@ -24,10 +24,7 @@ final class UnresponsiveLeaderDetector {
     /** The interval between checks for an unresponsive leader when the only RPCs in flight are long polls. */
     private static final long LONG_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * An RPC in flight, which is watched so that it can be canceled if its server is unresponsive and no longer the
-     * leader.
-     */
+    /** An RPC in flight, which is canceled if its server is unresponsive and no longer the leader. */
     static final class WatchedCall {
         private final String group;
         private final HostPort server;
@@ -67,10 +64,7 @@ final class UnresponsiveLeaderDetector {
         return watch(new WatchedCall(group, server, link.nanoTime(), false, abandon), UNRESPONSIVE_NANOS);
     }
 
-    /**
-     * Starts watching a long poll. A long poll is canceled if the leader changes, but its lack of a response never
-     * triggers a leader lookup.
-     */
+    /** A long poll is canceled if the leader changes, but its lack of a response never triggers a leader lookup. */
     WatchedCall watchLongPoll(String group, HostPort server, Runnable abandon) {
         return watch(new WatchedCall(group, server, link.nanoTime(), true, abandon), LONG_CHECK_NANOS);
     }

@@ -42,10 +42,7 @@ import java.util.function.Predicate;
  */
 public interface BrokerGroupAdmin {
 
-    /**
-     * The maximum number of dead-letter messages that a broker accepts in one redrive request, which sends them back to
-     * their topics.
-     */
+    /** The maximum number of messages that a broker accepts in one redrive request. */
     int REDRIVE_BATCH_MAX = 100;
 
     /**
@@ -150,9 +147,7 @@ public interface BrokerGroupAdmin {
                 ListClientsResponse::getMore);
     }
 
-    /**
-     * Lists the currently connected clients of a consumer group, or all connected clients if {@code group} is empty.
-     */
+    /** Lists the connected clients of a consumer group, or all of them if {@code group} is empty. */
     default List<ClientInfo> connectedClients(String group) {
         return clients(group).stream()
                 .filter(client -> client.getEnd() == ClientEnd.CLIENT_END_NONE)

@@ -11,10 +11,7 @@ public final class BrokerGroupChooser {
 
     private BrokerGroupChooser() {}
 
-    /**
-     * Returns the broker groups that have a replica connected to a name server. If there are no such groups, returns
-     * all groups.
-     */
+    /** Returns the broker groups with a replica connected to a name server, or all groups if there are none. */
     public static List<Group> availableGroups(List<Group> groups) {
         List<Group> up = groups.stream()
                 .filter(group -> group.replicas().stream().anyMatch(Replica::connected))
@@ -22,10 +19,7 @@ public final class BrokerGroupChooser {
         return up.isEmpty() ? groups : up;
     }
 
-    /**
-     * Returns the broker groups that accept new topics, meaning those not being drained for removal. If every group is
-     * being drained, returns all groups.
-     */
+    /** Returns the broker groups that accept new topics, or all groups if every one is being drained. */
     public static List<Group> notDraining(List<Group> groups) {
         List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
         return staying.isEmpty() ? groups : staying;

@@ -13,10 +13,7 @@ import java.util.List;
  */
 public final class RedriveOrderIterator {
 
-    /**
-     * The number of dead-letter messages that are loaded and sorted at a time. The original message order is restored
-     * only within each such chunk.
-     */
+    /** The messages that are loaded and sorted at a time. Their order is restored only within such a chunk. */
     public static final int IN_ORDER_MAX = 200_000;
 
     private static final Comparator<DeadLetter> BY_ORIGIN = Comparator.comparing(DeadLetter::getOriginTopic)
@@ -47,10 +44,7 @@ public final class RedriveOrderIterator {
         return endOffsets.isEmpty();
     }
 
-    /**
-     * Returns the next chunk of dead-letter messages, sorted by original topic, queue and offset. Returns an empty list
-     * when none are left.
-     */
+    /** Returns the next chunk, sorted by original topic, queue and offset, or an empty list at the end. */
     public List<DeadLetter> next() {
         List<DeadLetter> deadLetters = new ArrayList<>();
         while (queueId < endOffsets.size() && deadLetters.size() < inOrderMax) {

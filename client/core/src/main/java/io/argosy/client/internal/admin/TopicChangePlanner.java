@@ -76,9 +76,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
                 : Optional.empty();
     }
 
-    /**
-     * Splits the topic change into one request for each broker group that hosts the topic, keyed by broker group name.
-     */
+    /** Returns one request for each broker group that hosts the topic, by the group's name. */
     public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
         Iterator<Integer> grown = TopicPlacementPolicy.countsAfterGrowth(queueCounts(), change.getQueueCount())
                 .iterator();

@@ -57,10 +57,7 @@ final class OrderedBatchSender implements AutoCloseable {
     private final ProduceStreams streams;
     private final long producer;
 
-    /**
-     * The last batch sequence number used. All queues share this counter, because brokers require only that a queue's
-     * sequence numbers increase, and allow gaps.
-     */
+    /** The last batch sequence number. All queues share it, because a queue's numbers need only increase. */
     private final AtomicLong sequence = new AtomicLong();
 
     private final AtomicInteger idCounter = new AtomicInteger();

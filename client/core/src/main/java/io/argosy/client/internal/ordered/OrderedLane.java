@@ -30,10 +30,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     /** Whether the queued messages are sent without lingering, for example because a caller is flushing. */
     boolean skipsLinger;
 
-    /**
-     * The number of consecutive requests that needed a retry. While it is positive, the next request waits for a
-     * backoff delay.
-     */
+    /** The consecutive requests that needed a retry. While it is positive, the next request backs off. */
     int retries;
 
     long retryAtNanos;
@@ -60,10 +57,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         queuedBytes += send.sizeBytes;
     }
 
-    /**
-     * Adds messages that were rerouted from another send pipeline, and sorts all queued messages into the order in
-     * which the producer accepted them.
-     */
+    /** Adds messages rerouted from another lane, and restores the order in which the producer accepted them. */
     void merge(List<OrderedMessage> sends) {
         sends.forEach(this::add);
         List<OrderedMessage> sorted = queuedSends.stream()
@@ -79,10 +73,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         return first;
     }
 
-    /**
-     * Removes and returns the queued messages that have no message group and no fixed queue, oldest first. Such
-     * messages can fail over to another broker group.
-     */
+    /** Removes the messages that can fail over, oldest first: those without a message group or a fixed queue. */
     List<OrderedMessage> removeMovable() {
         List<OrderedMessage> taken =
                 queuedSends.stream().filter(send -> send.allowsAnyQueue).toList();
@@ -91,10 +82,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
         return taken;
     }
 
-    /**
-     * Returns the number of queued messages, plus one if a request is ready to send or in flight. It is used to pick
-     * the least loaded send pipeline for a new message.
-     */
+    /** Returns the number of queued messages, plus one if a request is ready or in flight. */
     int load() {
         return queuedSends.size() + (isBusy() ? 1 : 0);
     }

@@ -79,10 +79,7 @@ final class OrderedMessage extends PendingSend {
         private QueueRef queue;
         private io.argosy.proto.v2.@Nullable Message encoded;
 
-        /**
-         * Prepares a message for being sent outside a batch. {@code half} is true if the message belongs to a
-         * transaction.
-         */
+        /** @param half whether the message belongs to a transaction */
         UnbatchedForm(
                 Message original, MessageId id, QueueRef queue, boolean half, String namespace, Instant createdAt) {
             this.original = original;

@@ -83,9 +83,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private final Map<String, TopicLaneSelector> topics = new ConcurrentHashMap<>();
     private final Deque<OrderedLane> readyLanes = new ArrayDeque<>();
 
-    /**
-     * One batch sender for each of a topic's parallel send pipelines (lanes), indexed by {@link OrderedLane#number}.
-     */
+    /** One batch sender for each lane, indexed by {@link OrderedLane#number}. */
     private final List<OrderedBatchSender> batchSenders;
 
     private long acceptedCount;
@@ -198,9 +196,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         return !readyLanes.isEmpty();
     }
 
-    /**
-     * One send request: the messages that it carries, the deadline for retrying it, and the results collected so far.
-     */
+    /** One send request: its messages, its retry deadline and its results so far. */
     private final class Request implements InFlightLimiter.Request {
         private final OrderedLane lane;
         private final List<OrderedMessage> sends;
@@ -208,19 +204,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private final long deadlineNanos;
         private final List<OrderedMessage> toRetry = new ArrayList<>(0);
 
-        /**
-         * The messages that the broker rejected because it does not have their topic or queue. Each is mapped to the
-         * exception to report if rerouting it fails.
-         */
+        /** The messages whose topic or queue the broker lacks, with the error to report if rerouting fails. */
         private final Map<OrderedMessage, ArgosyException> misrouted = new LinkedHashMap<>();
 
         private final List<OrderedMessage> finishedSends;
         private final List<Runnable> callbacks;
 
-        /**
-         * The queue in another broker group to which this request's messages should fail over. Present only if the
-         * request was given up because its own broker group is down.
-         */
+        /** The queue to fail over to. Present only if the request was abandoned because its broker group is down. */
         private Optional<QueueRef> failoverQueue = Optional.empty();
 
         /**

@@ -55,10 +55,7 @@ final class TopicLaneSelector {
 
     private final Map<String, List<OrderedLane>> lanes = new HashMap<>();
 
-    /**
-     * The number of this topic's messages that the producer has accepted, and that have neither succeeded nor failed
-     * yet.
-     */
+    /** The accepted messages of this topic that have no outcome yet. */
     int pendingMessages;
 
     long lastSentNanos;

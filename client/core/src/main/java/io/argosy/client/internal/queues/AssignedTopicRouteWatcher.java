@@ -54,10 +54,7 @@ public final class AssignedTopicRouteWatcher {
         link.addRouteListener(routes);
     }
 
-    /**
-     * Starts watching a topic's route for new and removed queues. {@code queues} are the topic's queues that the
-     * consumer is already reading.
-     */
+    /** Watches a topic's route for new and removed queues. The consumer is already reading {@code queues}. */
     public void add(String topic, Collection<QueueRef> queues) {
         savedPositions.keySet().removeIf(queue -> queue.topic().equals(topic));
         topics.computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::startReading))

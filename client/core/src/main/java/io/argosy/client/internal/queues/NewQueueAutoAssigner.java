@@ -78,18 +78,12 @@ public final class NewQueueAutoAssigner {
         knownQueues.addAll(queues);
     }
 
-    /**
-     * Starts reading those of the given queues that are not being read yet. If a queue's start offset cannot be
-     * determined, the next call tries that queue again.
-     */
+    /** Starts reading the queues that are new. The next call retries a queue whose start offset lookup failed. */
     public void applyRoute(Collection<QueueRef> queues) {
         startNewQueues(queues);
     }
 
-    /**
-     * Starts reading those of the given queues that are not being read yet. The returned future fails if the start
-     * offset of any of them cannot be determined.
-     */
+    /** Starts reading the queues that are new. The future fails if any start offset cannot be determined. */
     private CompletableFuture<Void> startNewQueues(Collection<QueueRef> queues) {
         List<CompletableFuture<Long>> begun = new ArrayList<>();
         for (QueueRef queue : queues) {

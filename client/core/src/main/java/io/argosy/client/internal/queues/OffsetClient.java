@@ -36,10 +36,7 @@ public final class OffsetClient {
         this.group = group;
     }
 
-    /**
-     * Returns the overall timeout of an offset request. It is three times the timeout of one attempt, so that several
-     * servers can be tried.
-     */
+    /** Returns three times the timeout of one attempt, so that several servers can be tried. */
     public Duration defaultTimeout() {
         return link.settings().requestTimeout().multipliedBy(3);
     }
@@ -88,10 +85,7 @@ public final class OffsetClient {
         });
     }
 
-    /**
-     * Looks up the queue's first offset, its end offset, or its offset at a given time, as {@code policy} selects.
-     * {@code time} is used only with the TIMESTAMP policy.
-     */
+    /** Looks up the offset that {@code policy} selects. Only the TIMESTAMP policy uses {@code time}. */
     public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
         var request =
                 QueryOffsetRequest.newBuilder().setMessageQueue(toProto(queue)).setQueryOffsetPolicy(policy);
@@ -109,10 +103,7 @@ public final class OffsetClient {
                 .thenApply(QueryOffsetResponse::getOffset);
     }
 
-    /**
-     * Returns the offset at which the consumer group resumes reading the queue: its committed offset, or the queue's
-     * oldest retained offset if that is higher.
-     */
+    /** Returns the consumer group's committed offset, or the queue's oldest retained offset if that is higher. */
     public CompletableFuture<Long> resumeOffset(QueueRef queue) {
         return committedOffset(queue)
                 .thenCombine(

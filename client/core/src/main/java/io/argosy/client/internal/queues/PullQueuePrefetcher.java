@@ -16,9 +16,6 @@ public interface PullQueuePrefetcher {
      */
     OptionalLong stopQueue(QueueRef queue);
 
-    /**
-     * Wakes an application thread that is blocked in the consumer's poll, so that it checks again whether it has work
-     * to do.
-     */
+    /** Wakes an application thread that is blocked in the consumer's poll, so that it checks for work again. */
     void wakeUpPoll();
 }

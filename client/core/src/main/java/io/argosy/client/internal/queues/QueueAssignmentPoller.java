@@ -57,10 +57,7 @@ public final class QueueAssignmentPoller {
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
     private static final long SHORT_RETRY_MILLIS = 20;
     private static final long BUSY_RETRY_MILLIS = 100;
-    /**
-     * The delay before the next assignment request while the consumer is giving up queues, or after the leader rejected
-     * a request.
-     */
+    /** The delay before the next assignment request while queues are being revoked, or after a rejection. */
     private static final long RETRY_MILLIS = 1_000;
 
     interface AssignmentOwner {
@@ -93,10 +90,7 @@ public final class QueueAssignmentPoller {
      */
     public record Member(String member, String group, ShareStrategy strategy, AtomicLong sequence) {}
 
-    /**
-     * The state of a queue that was assigned to this consumer and is not released yet. The package documentation lists
-     * the transitions.
-     */
+    /** The state of an assigned queue until its release. The package documentation lists the transitions. */
     private enum State {
         /** The queue is assigned to this member. */
         MINE,
@@ -143,9 +137,7 @@ public final class QueueAssignmentPoller {
     private volatile long leaseEndNanos;
     private @Nullable CallFailure problem;
     private String lastReportedError = "";
-    /**
-     * Whether this consumer is leaving its consumer group, and therefore releases all queues and accepts no new ones.
-     */
+    /** While leaving its consumer group, the consumer releases all queues and accepts no new ones. */
     private boolean leaving;
 
     private boolean leftGroup;
@@ -286,10 +278,7 @@ public final class QueueAssignmentPoller {
         }
     }
 
-    /**
-     * Updates this consumer's queues to match the queue IDs that the leader assigned. Returns the delay in milliseconds
-     * before the next assignment request.
-     */
+    /** Applies the queue IDs that the leader assigned. Returns the milliseconds until the next request. */
     private long applyAssignment(Set<Integer> mine) {
         for (HeldQueue hold : heldQueues.values()) {
             if (hold.state == State.MINE || hold.state == State.UNWANTED) {
@@ -363,10 +352,7 @@ public final class QueueAssignmentPoller {
 
     // --- Revoked queues.
 
-    /**
-     * Starts leaving the consumer group, which revokes all of this consumer's queues. Call {@link #takeRevoked} and
-     * {@link #leave} next.
-     */
+    /** Revokes all of this consumer's queues. Call {@link #takeRevoked} and {@link #leave} next. */
     synchronized void startLeaving() {
         leaving = true;
     }
@@ -444,10 +430,7 @@ public final class QueueAssignmentPoller {
         }
     }
 
-    /**
-     * Cancels the long poll in flight and sends a new assignment request at once, so that the leader learns which
-     * queues this consumer now holds.
-     */
+    /** Replaces the long poll in flight, so that the leader learns at once which queues this consumer holds. */
     private void pollNow() {
         if (call != null) {
             call.cancel();
@@ -456,10 +439,7 @@ public final class QueueAssignmentPoller {
         pollAfter(0);
     }
 
-    /**
-     * Releases the remaining queues and leaves the consumer group, so that the leader reassigns the queues immediately.
-     * The returned future never fails.
-     */
+    /** Releases the remaining queues and leaves, so that they are reassigned at once. The future never fails. */
     CompletableFuture<Boolean> leave(boolean finished) {
         startLeaving();
         Set<QueueRef> unused = takeRevoked();
@@ -513,10 +493,7 @@ public final class QueueAssignmentPoller {
         pollNow();
     }
 
-    /**
-     * Returns and clears the latest error with which the leader rejected an assignment request. Consecutive rejections
-     * with the same reason are returned only once.
-     */
+    /** Returns and clears the leader's latest rejection. Consecutive ones with the same reason are returned once. */
     synchronized Optional<CallFailure> problem() {
         Optional<CallFailure> found = Optional.ofNullable(problem);
         problem = null;

@@ -51,10 +51,7 @@ public final class TopicSubscriptions {
 
     private final Set<String> topics = ConcurrentHashMap.newKeySet();
     private final Map<AssignmentKey, QueueAssignmentPoller> pollers = new ConcurrentHashMap<>();
-    /**
-     * For each queue, the offset of the first message that the last poll returned. The application may not have
-     * processed those messages yet.
-     */
+    /** The first offset that the last poll returned from each queue. Those messages may not be processed yet. */
     private final Map<QueueRef, Long> unprocessedOffsets = new ConcurrentHashMap<>();
 
     private final AtomicBoolean assignmentChanged = new AtomicBoolean();
@@ -120,10 +117,7 @@ public final class TopicSubscriptions {
         });
     }
 
-    /**
-     * Creates an assignment poller for each broker group in the topic's route that has none yet, and returns the new
-     * pollers.
-     */
+    /** Creates and returns a poller for each broker group in the route that has none yet. */
     private List<QueueAssignmentPoller> createPollers(TopicRoute route) {
         List<QueueAssignmentPoller> added = new ArrayList<>();
         for (String brokerGroup : route.groups()) {
@@ -137,10 +131,7 @@ public final class TopicSubscriptions {
         return added;
     }
 
-    /**
-     * Handles a route update: if a subscribed topic now has queues in additional broker groups, starts requesting queue
-     * assignments from them.
-     */
+    /** Starts requesting assignments from the broker groups that are new in a subscribed topic's route. */
     private void applyRoute(TopicRoute route) {
         boolean begun = pollers.keySet().stream().anyMatch(place -> place.topic.equals(route.topic()));
         if (begun && topics.contains(route.topic())) {
@@ -156,9 +147,7 @@ public final class TopicSubscriptions {
 
     // --- Methods called on the application thread that polls the consumer.
 
-    /**
-     * Records that the application has started a poll. The messages that earlier polls returned now count as processed.
-     */
+    /** From now on, the messages of earlier polls count as processed. */
     public void onPollStarted() {
         unprocessedOffsets.clear();
         polling = true;
@@ -242,10 +231,7 @@ public final class TopicSubscriptions {
         leaveGroup(all);
     }
 
-    /**
-     * Removes the topic's subscription, and returns its assignment pollers. They keep running until the caller makes
-     * them leave the consumer group.
-     */
+    /** Returns the topic's pollers, which keep running until the caller makes them leave the consumer group. */
     private List<QueueAssignmentPoller> removeSubscription(String topic) {
         topics.remove(topic);
         List<QueueAssignmentPoller> dropped = new ArrayList<>();

@@ -6,10 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Counts the unfinished sends accepted between two flushes, so that a flush can wait for them. Thread-safe. */
 public final class FlushTracker {
 
-    /**
-     * The number of unfinished sends, plus one until {@link #seal} is called. That extra 1 keeps the count from
-     * reaching zero while sends can still be added.
-     */
+    /** The unfinished sends, plus one until {@link #seal}, so that it cannot reach zero while sends can be added. */
     private final AtomicInteger pendingSends = new AtomicInteger(1);
 
     private final CompletableFuture<Void> completion = new CompletableFuture<>();

@@ -20,10 +20,7 @@ public final class GrpcMessageEncoder {
 
     private GrpcMessageEncoder() {}
 
-    /**
-     * Encodes a message as a RocketMQ protobuf message. {@code half} is true for a transactional message, which
-     * RocketMQ calls a half message.
-     */
+    /** @param half whether the message belongs to a transaction */
     public static io.argosy.proto.v2.Message encode(
             Message message, MessageId id, QueueRef queue, boolean half, String namespace, Instant now) {
         Optional<Instant> due =

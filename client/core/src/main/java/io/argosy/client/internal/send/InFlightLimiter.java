@@ -23,10 +23,7 @@ public final class InFlightLimiter {
         void send();
     }
 
-    /**
-     * A component of the producer that builds requests from queued messages. Its methods are called only with the
-     * limiter's lock held.
-     */
+    /** Builds requests from queued messages. Its methods are called only with the limiter's lock held. */
     public interface RequestSource {
 
         boolean hasReady();
@@ -109,18 +106,12 @@ public final class InFlightLimiter {
         requests.forEach(Request::send);
     }
 
-    /**
-     * Subtracts the given size from the bytes in flight, after some or all of a request's messages have completed. The
-     * caller must hold the limiter's lock.
-     */
+    /** Releases the bytes of a request's completed messages. The caller must hold the limiter's lock. */
     public void releaseBytes(long partBytes) {
         bytes -= partBytes;
     }
 
-    /**
-     * Records that a request built by the given source is no longer in flight, because all its messages have completed.
-     * The caller must hold the limiter's lock.
-     */
+    /** Releases a request whose messages have all completed. The caller must hold the limiter's lock. */
     public void releaseRequest(RequestSource source) {
         requestsInFlight--;
         for (SourceState gate : sources) {

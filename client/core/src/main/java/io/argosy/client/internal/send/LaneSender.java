@@ -38,10 +38,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected final int firstQueue;
     protected final long lingerNanos;
     protected final long deliveryTimeoutNanos;
-    /**
-     * A tenth of the delivery timeout. If an unsent message is closer than this to its deadline, the producer fails the
-     * message instead of sending it.
-     */
+    /** A tenth of the delivery timeout. An unsent message this close to its deadline fails without being sent. */
     protected final long expiryMarginNanos;
 
     protected FlushTracker flushTracker = new FlushTracker();
@@ -75,22 +72,13 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         limiter.addSource(this);
     }
 
-    /**
-     * Returns how much longer the messages queued in {@code lane} may wait for a larger batch. A result of 0 or less
-     * means that they must be sent now.
-     */
+    /** Returns how much longer the lane may wait for a larger batch, or at most 0 if it must send now. */
     protected abstract long lingerLeftNanos(L lane);
 
-    /**
-     * Marks the messages queued in {@code lane} as ready, so that they are sent as soon as the limit on requests in
-     * flight allows.
-     */
+    /** Lets the lane send as soon as the limit on requests in flight allows. */
     protected abstract void makeReady(L lane);
 
-    /**
-     * Lets the messages queued in {@code lane} wait for a larger batch, and checks them again after the given time at
-     * the latest.
-     */
+    /** Lets the lane wait for a larger batch, and checks it again after the given time at the latest. */
     protected abstract void linger(L lane, long nanos);
 
     /** Marks all queued messages as ready to send, without waiting for their linger time to end. */
@@ -103,9 +91,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      */
     protected abstract List<M> takeUnsent(Predicate<M> meant);
 
-    /**
-     * Runs {@code change} with the producer's lock held, and then, outside the lock, sends all requests that are ready.
-     */
+    /** Runs {@code change} with the producer's lock held, then sends all ready requests outside the lock. */
     protected final void updateAndSend(Runnable change) {
         List<InFlightLimiter.Request> leaving;
         lock.lock();
@@ -124,10 +110,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         }
     }
 
-    /**
-     * Marks the messages queued in {@code lane} as ready to send if their linger time is over. Otherwise lets them wait
-     * for a larger batch.
-     */
+    /** Marks the lane as ready if its linger time is over, and otherwise lets it wait for a larger batch. */
     protected final void markReadyIfDue(L lane) {
         if (lane.isBusy() || lane.queuedSends.isEmpty()) {
             return;
@@ -148,10 +131,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         owner.releaseBuffer(bytes);
     }
 
-    /**
-     * Runs the application's callbacks for completed sends. Callers send the next request first, because application
-     * code may be slow.
-     */
+    /** Runs the application's callbacks. They may be slow, so callers send the next request first. */
     protected final void runCallbacks(List<M> sends, Runnable outcomes) {
         try {
             CallbackDeadlockGuard.run(outcomes);
@@ -191,10 +171,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
                                 + " reached or is too slow"));
     }
 
-    /**
-     * Sends all accepted messages without waiting for their linger time. The future completes when each message has
-     * succeeded or failed.
-     */
+    /** Sends all accepted messages without lingering. The future completes when each has succeeded or failed. */
     public final CompletableFuture<Void> flush() {
         List<InFlightLimiter.Request> leaving;
         CompletableFuture<Void> all;

@@ -4,10 +4,7 @@ import io.argosy.wire.batch.MessageIdFormatter;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Generates the message IDs for the messages that a producer sends individually rather than in batches. The broker uses
- * these IDs to deduplicate retries.
- */
+/** Generates the IDs of messages that are sent outside batches. The broker uses them to deduplicate retries. */
 public final class MessageIdGenerator {
 
     private final long producer;

@@ -5,10 +5,7 @@ import static io.argosy.wire.name.ShellQuoting.quoteLastArgument;
 import io.argosy.client.internal.CallFailure;
 import io.argosy.proto.v2.Code;
 
-/**
- * Creates the exceptions for a message that cannot be sent because its topic has no writable queue, or no queue with
- * the requested index.
- */
+/** Creates the exceptions for a topic that has no writable queue, or no queue with the requested index. */
 public final class MissingQueueErrors {
 
     private MissingQueueErrors() {}

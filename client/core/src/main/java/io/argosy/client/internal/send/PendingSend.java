@@ -19,10 +19,7 @@ public abstract class PendingSend {
     /** The number of bytes that this message or batch occupies in the producer's send buffer. */
     protected long bufferedBytes;
 
-    /**
-     * Whether an earlier attempt had an unknown outcome, so that the broker may already have stored this message or
-     * batch.
-     */
+    /** Whether an earlier attempt had an unknown outcome. */
     public boolean maybeStored;
 
     public int routeRetries;
@@ -48,10 +45,7 @@ public abstract class PendingSend {
                 : failure;
     }
 
-    /**
-     * Runs one of the application's send listeners. Anything that it throws is logged, so that the remaining listeners
-     * still run.
-     */
+    /** Logs anything that the application's listener throws, so that the remaining listeners still run. */
     protected static void runListener(QueueRef queue, Runnable outcome) {
         try {
             outcome.run();

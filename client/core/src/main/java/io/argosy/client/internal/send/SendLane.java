@@ -10,16 +10,11 @@ import java.util.Deque;
 public class SendLane<M> {
 
     public enum State {
-        /**
-         * No request is in flight or ready to send. The subclass {@code OrderedLane} also uses this state while its
-         * messages wait for a timer.
-         */
+        /** No request is ready or in flight. An {@code OrderedLane} is also idle while it waits for a timer. */
         IDLE,
         /** Messages are waiting for the linger time, so that a larger batch can form. */
         LINGERING,
-        /**
-         * Messages are ready to send, and wait until the producer's limit on requests in flight allows another request.
-         */
+        /** Messages are ready, and wait for the limit on requests in flight. */
         READY,
         /** A request is in flight. The next one waits for it to complete, which preserves the order. */
         IN_FLIGHT

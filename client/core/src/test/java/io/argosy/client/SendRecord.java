@@ -1,0 +1,48 @@
+package io.argosy.client;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A sent message and the outcomes that its listener received. */
+final class SendRecord implements SendListener {
+    /** The number of the queue or message group. */
+    final int orderingKey;
+
+    final String body;
+    final long atNanos;
+    private final Consumer<SendRecord> onOutcome;
+    int outcomeCount;
+
+    @Nullable
+    SendReceipt receipt;
+
+    @Nullable
+    ArgosyException failure;
+
+    SendRecord(int orderingKey, String body, long atNanos, Consumer<SendRecord> onOutcome) {
+        this.orderingKey = orderingKey;
+        this.body = body;
+        this.atNanos = atNanos;
+        this.onOutcome = onOutcome;
+    }
+
+    @Override
+    public void stored(SendReceipt given) {
+        receipt = given;
+        outcomeCount++;
+        onOutcome.accept(this);
+    }
+
+    @Override
+    public void failed(ArgosyException reason) {
+        failure = reason;
+        outcomeCount++;
+        onOutcome.accept(this);
+    }
+
+    @Override
+    public String toString() {
+        return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, " + receipt
+                + ", " + failure;
+    }
+}
