@@ -162,11 +162,8 @@ final class ArgosyDriver implements Driver {
     @Override
     public void createTopic(String topic, int queues) throws Exception {
         if (admin.isPresent()) {
-            admin.get()
-                    .createTopic(
-                            topic,
-                            queues,
-                            kind() == Kind.FIFO ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_UNSPECIFIED);
+            TopicType type = kind() == Kind.FIFO ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_UNSPECIFIED;
+            admin.get().createTopic(topic, queues, type);
         }
     }
 

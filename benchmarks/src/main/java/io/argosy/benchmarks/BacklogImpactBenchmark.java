@@ -5,17 +5,11 @@ import java.io.Closeable;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Measures send latency at a fixed rate, first alone and then while consumers read a backlog that is larger than
- * memory.
- */
+/** Measures send latency at a fixed rate, first alone and then while consumers read a backlog larger than memory. */
 final class BacklogImpactBenchmark {
 
     private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
-    /**
-     * How long the consumers read the backlog before the measurement starts. This warm-up is short, so that the backlog
-     * does not run out during the measurement.
-     */
+    /** Short, so that the backlog does not run out during the measurement. */
     private static final double DRAIN_WARM_UP_SECONDS = 10;
 
     private final BenchmarkContext context;

@@ -8,9 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Measures consumer throughput: fills a topic, then reads all of it several times, each time in a new consumer group.
- */
+/** Measures consumer throughput: fills a topic, then reads it several times, each time in a new consumer group. */
 final class BacklogReadBenchmark {
 
     private static final long SECONDS_MAX = 300;

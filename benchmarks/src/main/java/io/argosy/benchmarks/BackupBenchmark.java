@@ -23,24 +23,15 @@ import org.HdrHistogram.Histogram;
  */
 final class BackupBenchmark {
 
-    /**
-     * The maximum size of each replica's log. It is small, so that the data of all replicas fits on one disk, and so
-     * that retention runs during every measurement round.
-     */
+    /** Small, so that all replicas fit on one disk and retention runs in every round. */
     private static final String LOG_SIZE = "1GiB";
 
     private static final double SAMPLE_SECONDS = 0.2;
 
-    /**
-     * The memory benchmarks compare a large backup with one that is a tenth of its size. This is the size of the large
-     * backup.
-     */
+    /** The memory benchmarks compare a backup of this size with one a tenth as large. */
     private static final double BACKUP_BYTES = 5e9;
 
-    /**
-     * The maximum log size in the memory benchmark. Enabling the backup uploads the whole log, so this is also about
-     * the initial size of the backup.
-     */
+    /** Also roughly the initial size of the backup, because enabling the backup uploads the whole log. */
     private static final String MEMORY_LOG_SIZE = "512MiB";
 
     private static final double MEMORY_BASELINE_SECONDS = 45;
@@ -144,9 +135,7 @@ final class BackupBenchmark {
 
     private record Failover(double lostSeconds, double commandSeconds, double firstSendSeconds) {}
 
-    /**
-     * Kills the primary cluster while it is under load, and measures how long it takes to promote its standby cluster.
-     */
+    /** Kills the primary cluster under load, and measures the time to promote its standby cluster. */
     void measurePromotion() throws Exception {
         List<Failover> failovers = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {

@@ -81,10 +81,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         return primary;
     }
 
-    /**
-     * Returns the leader's metrics. Fails if the leader has changed, or if the backup has missed some log entries.
-     * Either event would distort the benchmark results.
-     */
+    /** Fails if the leader has changed or the backup has missed log entries, which would distort the results. */
     Map<String, Double> leaderMetrics() throws IOException, InterruptedException {
         Map<String, Double> metrics = primary.leaderMetrics();
         if (metrics.getOrDefault("argosy_backup_gaps_total", 0.0) > 0) {
@@ -118,10 +115,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         primary.runScript("kill", "all");
     }
 
-    /**
-     * Starts a standby cluster of three empty replicas. They replay the existing backup, and then keep replaying
-     * the entries that are added to it.
-     */
+    /** Starts three empty replicas, which replay the backup and then follow it. */
     void startStandby(String logSize) throws IOException {
         Files.createDirectories(standbyDirectory);
         for (int replica = 1; replica <= REPLICAS; replica++) {
@@ -163,10 +157,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         return peakMebibytes(standbys.get(replica - 1).pid());
     }
 
-    /**
-     * Promotes the standby cluster to primary with {@code argosy backup promote --take-over}, and returns that
-     * command's JSON output.
-     */
+    /** Runs {@code argosy backup promote --take-over}, and returns its JSON output. */
     String promoteStandby() throws IOException, InterruptedException {
         return primary.runCli(
                 "backup", "promote", "--admin", standbyAddress(1, 2), "--take-over", "--yes", "-o", "json");

@@ -42,10 +42,7 @@ final class BackupBenchmarkLoad implements AutoCloseable {
         requireNoFailure();
     }
 
-    /**
-     * Returns the number of acknowledged messages. Throws if any send has failed, because failed sends would be missing
-     * from the latency results.
-     */
+    /** Throws if any send has failed, because the latency results would omit it. */
     long acknowledgedCount() throws IOException {
         requireNoFailure();
         return statistics.completedCount();

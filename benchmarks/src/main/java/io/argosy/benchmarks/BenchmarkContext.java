@@ -37,9 +37,7 @@ record BenchmarkContext(
         }
     }
 
-    /**
-     * Starts consuming each topic that {@code target} sends to, in a new consumer group; see {@link Driver#consumer}.
-     */
+    /** Starts consuming each topic of {@code target} in a new consumer group; see {@link Driver#consumer}. */
     Closeable consume(SendTargetSelector target, boolean fromStart, Consumer<ByteBuffer> receiver) throws Exception {
         Closeable all = () -> {};
         try {

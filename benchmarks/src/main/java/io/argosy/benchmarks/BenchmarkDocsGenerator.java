@@ -6,10 +6,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * Generates the section of each documentation page that shows the published benchmark results. Two comments in the page
- * mark the start and end of that section.
- */
+/** Generates the published benchmark results in the documentation, between two marker comments in each page. */
 final class BenchmarkDocsGenerator {
 
     /** The path of the file with the published benchmark results, relative to the root of the repository. */
@@ -27,10 +24,7 @@ final class BenchmarkDocsGenerator {
         }
     }
 
-    /**
-     * Returns the full text of each documentation page that shows benchmark results, regenerated from the published
-     * results file.
-     */
+    /** Returns the full text of each page that shows results, regenerated from the published results file. */
     static Map<Path, String> generate(Path root) throws IOException {
         ComparisonResults results = ComparisonResults.read(root.resolve(RESULTS_FILE));
         Map<Path, String> pages = new LinkedHashMap<>();

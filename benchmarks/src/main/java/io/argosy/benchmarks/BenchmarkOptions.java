@@ -145,8 +145,7 @@ final class BenchmarkOptions {
     }
 
     int run(Map<String, String> parameters, Measurement measurement) throws Exception {
-        WarmUpAndMeasureTimes timing =
-                new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
+        WarmUpAndMeasureTimes timing = timing();
         ResourceUsageMeter meter = meter();
         try (Driver opened = openDriver(Map.of());
                 BenchmarkContext context = new BenchmarkContext(
@@ -182,10 +181,7 @@ final class BenchmarkOptions {
         return new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
     }
 
-    /**
-     * Opens a new driver (client adapter) for the system under test, with the command line's driver options plus
-     * {@code more}.
-     */
+    /** Opens a driver with the command line's driver options plus {@code more}. */
     Driver openDriver(Map<String, String> more) throws Exception {
         Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
                 .map(ServiceLoader.Provider::get)
@@ -206,10 +202,7 @@ final class BenchmarkOptions {
         return new Driver.Setup(targetEndpoints(), all, Optional.ofNullable(control));
     }
 
-    /**
-     * Fails with a usage error unless the process IDs of the servers are known. They are needed to measure the servers'
-     * CPU and memory use.
-     */
+    /** Fails with a usage error without the servers' PIDs, which are needed to measure CPU and memory use. */
     void requirePids() {
         if (pids().isEmpty()) {
             throw usageError(
@@ -228,10 +221,7 @@ final class BenchmarkOptions {
                                 "--control is required: pass a program that kills and restarts nodes, such as scripts/cluster.sh"));
     }
 
-    /**
-     * Returns the directory with the servers' PID files, which is assumed to be on the servers' disk, or the working
-     * directory if there is none.
-     */
+    /** Returns the directory of the PID files, assumed to be on the servers' disk, or else the working directory. */
     Path serversDirectory() {
         return pids().orElse(Path.of("."));
     }

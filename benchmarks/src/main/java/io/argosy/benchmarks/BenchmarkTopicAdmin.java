@@ -71,10 +71,7 @@ public final class BenchmarkTopicAdmin implements AutoCloseable {
                 .getStatus());
     }
 
-    /**
-     * Creates topics with the given queue counts, sequentially on one connection. After a failure, some of the topics
-     * may exist.
-     */
+    /** Creates the topics sequentially on one connection. After a failure, some of them may exist. */
     public void createTopics(Map<String, Integer> queuesByTopic) throws Exception {
         ManagedChannel leader = connectToLeader();
         queuesByTopic.forEach((topic, queues) -> createTopic(leader, topic, queues, TopicType.TOPIC_TYPE_UNSPECIFIED));

@@ -133,10 +133,7 @@ final class BrokerComparisonRunner {
         });
     }
 
-    /**
-     * Returns the throughput workload with batched 1 KiB messages for the named system. This workload also serves as
-     * the first warm-up after the system starts.
-     */
+    /** Returns the workload of batched 1 KiB messages, which is also the first warm-up after a system starts. */
     private Candidate batchedCandidate(String name) {
         return name.equals(KAFKA)
                 ? new Candidate(name, system(name), Workload.of(KAFKA, KAFKA_BATCHING, "batched", 64), KAFKA_WARM_UP)
@@ -166,10 +163,8 @@ final class BrokerComparisonRunner {
                 candidate.system.awaitIdle();
             }
             produce(ComparisonWorkload.LATENCY, candidate, round, 6);
-            measureDrain(
-                    candidate,
-                    Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4),
-                    round);
+            Workload backlog = Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4);
+            measureDrain(candidate, backlog, round);
         });
     }
 
@@ -182,11 +177,8 @@ final class BrokerComparisonRunner {
         system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scale)));
         system.awaitIdle();
         measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
-        measure(
-                ComparisonWorkload.LATENCY_DURING_DRAIN,
-                paced,
-                round,
-                LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5)));
+        var request = LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5));
+        measure(ComparisonWorkload.LATENCY_DURING_DRAIN, paced, round, request);
         system.run(LoadWorkerRequest.deleteTopic(backlog));
         system.awaitIdle();
     }
@@ -216,10 +208,7 @@ final class BrokerComparisonRunner {
                 });
     }
 
-    /**
-     * Runs the task once per round for each candidate (a workload on a system), one candidate after another. Round 0 is
-     * the warm-up and has no results.
-     */
+    /** Runs the task for each candidate in turn, in every round. Round 0 is the warm-up and has no results. */
     private void runInterleaved(ComparisonWorkload row, List<Candidate> candidates, Task task)
             throws IOException, InterruptedException {
         Map<String, Integer> failures = new HashMap<>();
@@ -238,8 +227,7 @@ final class BrokerComparisonRunner {
                 }
             }
         }
-        // Stop the systems that failed repeatedly, so that the next workload starts a new cluster instead of using one
-        // that may be broken.
+        // A system that failed repeatedly may be broken, so the next workload starts a new cluster.
         for (Candidate candidate : candidates) {
             if (failures.getOrDefault(candidate.name, 0) >= FAILURES_MAX) {
                 stop(row, candidate.name.equals(FEW_QUEUES) ? ARGOSY : candidate.name);
@@ -252,11 +240,8 @@ final class BrokerComparisonRunner {
         warmUp(row, candidate);
         if (round > 0) {
             double leadIn = candidate.workload.ratePerSecond() > 0 ? 1 : 2;
-            measure(
-                    row,
-                    candidate,
-                    round,
-                    LoadWorkerRequest.produce(candidate.workload, scaledSeconds(leadIn), scaledSeconds(seconds)));
+            var request = LoadWorkerRequest.produce(candidate.workload, scaledSeconds(leadIn), scaledSeconds(seconds));
+            measure(row, candidate, round, request);
         }
     }
 
@@ -290,22 +275,12 @@ final class BrokerComparisonRunner {
         }
         candidate.system.awaitIdle();
         candidate.system.markWarm(candidate.workload);
-        recorder.record(
-                Kind.WARM_UP,
-                row,
-                candidate.name,
-                0,
-                Map.of(
-                        ComparisonMetricNames.SECONDS,
-                        cpu.size() * step.seconds(),
-                        ComparisonMetricNames.WARM_UP_STABLE,
-                        WarmUpPolicy.isStable(cpu) ? 1.0 : 0),
-                Map.of(
-                        ComparisonMetricNames.CPU,
-                        cpu.stream()
-                                .map(each -> Math.round(each * 100) / 100.0)
-                                .toList()
-                                .toString()));
+        double seconds = cpu.size() * step.seconds();
+        double stable = WarmUpPolicy.isStable(cpu) ? 1 : 0;
+        var metrics = Map.of(ComparisonMetricNames.SECONDS, seconds, ComparisonMetricNames.WARM_UP_STABLE, stable);
+        cpu.replaceAll(each -> Math.round(each * 100) / 100.0);
+        var details = Map.of(ComparisonMetricNames.CPU, cpu.toString());
+        recorder.record(Kind.WARM_UP, row, candidate.name, 0, metrics, details);
     }
 
     private void measureDisk(int round) throws IOException {

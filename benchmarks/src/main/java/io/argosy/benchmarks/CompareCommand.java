@@ -110,14 +110,12 @@ final class CompareCommand implements Callable<Integer> {
         double scale = settings().scale();
         Map<String, ComparedSystem> systems = systems(seconds(SETTLE_SECONDS_MAX * scale));
         record(Kind.MACHINE, ComparisonWorkload.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
-        Callable<Double> disk = () -> DiskWriteBenchmark.measure(
-                                directory,
-                                DISK_WRITE_BYTES,
-                                REPLICAS,
-                                DiskWriteBenchmark.WriteMode.WRITTEN_BEFORE,
-                                seconds(DISK_SECONDS * scale))
-                        .writerBytesPerSecond()
-                / 1e6;
+        Callable<Double> disk = () -> {
+            var mode = DiskWriteBenchmark.WriteMode.WRITTEN_BEFORE;
+            Duration time = seconds(DISK_SECONDS * scale);
+            var result = DiskWriteBenchmark.measure(directory, DISK_WRITE_BYTES, REPLICAS, mode, time);
+            return result.writerBytesPerSecond() / 1e6;
+        };
         // No cleanup is needed here. scripts/bench-compare.sh stops the clusters even if this process crashes, and the
         // client processes exit when their standard input closes.
         new BrokerComparisonRunner(systems, disk, settings(), this::record).run(parts);

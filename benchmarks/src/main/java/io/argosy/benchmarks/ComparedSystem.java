@@ -5,10 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/**
- * One of the broker systems that a {@link BrokerComparisonRunner} compares: a cluster and the client processes that put
- * load on it.
- */
+/** A cluster and its load-generating client processes, as compared by {@link BrokerComparisonRunner}. */
 interface ComparedSystem {
 
     /**

@@ -9,20 +9,14 @@ final class ComparisonMetricNames {
     static final String CPU = "cpuMicrosPerMessage";
     /** CPU time of the client alone per message, which is included in {@link #CPU}. */
     static final String CLIENT_CPU = "clientCpuMicrosPerMessage";
-    /**
-     * The CPU time per message that the servers spent on leftover work after a benchmark run had ended, before the next
-     * run started.
-     */
+    /** The servers' CPU time per message for leftover work between the end of a run and the next run. */
     static final String DEFERRED_CPU = "deferredCpuMicrosPerMessage";
 
     static final String P50 = "p50Millis";
     static final String P99 = "p99Millis";
     /** The number of messages in the whole run, including those sent before the measurement started. */
     static final String MESSAGES = "messages";
-    /**
-     * The number of sends that failed or timed out during a benchmark run, including those before the measurement
-     * started.
-     */
+    /** The sends of a run that failed or timed out, including those before the measurement started. */
     static final String FAILURES = "failures";
     /** Messages per second that a consumer read from a backlog while send latency was being measured. */
     static final String DRAIN_RATE = "drainPerSecond";

@@ -24,20 +24,14 @@ record ComparisonResultLine(
 
     static final String ARGOSY = "argosy";
     static final String FEW_QUEUES = "argosy-8-queues";
-    /**
-     * The system name of a second Argosy checkout that the current one is compared with. Its results are never
-     * published.
-     */
+    /** A second Argosy checkout to compare with. Its results are never published. */
     static final String BASELINE = "baseline";
 
     static final String KAFKA = "kafka";
     static final String ROCKETMQ = "rocketmq";
     static final String MACHINE = "machine";
 
-    /**
-     * What a line of the result file records: the machine's description, a warm-up, a round of measurement or a
-     * failure.
-     */
+    /** What a line of the result file records. */
     enum Kind {
         MACHINE,
         WARM_UP,

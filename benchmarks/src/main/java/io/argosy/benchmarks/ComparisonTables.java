@@ -22,10 +22,7 @@ final class ComparisonTables {
         this.language = language;
     }
 
-    /**
-     * Returns the summary table, with the median and range of each workload's results, followed by a description of the
-     * machine.
-     */
+    /** Returns a table of each workload's median and range, followed by a description of the machine. */
     String summary() {
         if (results.lines().isEmpty()) {
             return language.pick("No results have been recorded yet.\n", "尚未记录任何结果。\n");
@@ -102,10 +99,7 @@ final class ComparisonTables {
                 ratio));
     }
 
-    /**
-     * Formats the median and range of one metric as a table cell. Adds the number of failed sends, which a rate or a
-     * latency alone would hide.
-     */
+    /** Formats a metric's median and range. Adds the failed sends, which a rate or latency alone would hide. */
     private String result(ComparisonWorkload row, String system, String figure) {
         double failed = results.of(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
@@ -189,15 +183,10 @@ final class ComparisonTables {
                     warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }
         for (ComparisonResultLine failure : results.of(Kind.FAILURE, row, system)) {
-            text.append(
-                    failure.round() == 0
-                            ? format(
-                                    language.pick("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n"),
-                                    name(system))
-                            : format(
-                                    language.pick("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n"),
-                                    name(system),
-                                    failure.round()));
+            String note = failure.round() == 0
+                    ? language.pick("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n")
+                    : language.pick("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n");
+            text.append(format(note, name(system), failure.round()));
         }
         return text.toString();
     }

@@ -47,10 +47,7 @@ enum ComparisonWorkload {
         };
     }
 
-    /**
-     * Returns the metrics that form the columns of this workload's detailed table, which has one row per measurement
-     * round.
-     */
+    /** Returns the metrics in this workload's table of rounds. */
     List<String> columns() {
         return switch (this) {
             case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS ->

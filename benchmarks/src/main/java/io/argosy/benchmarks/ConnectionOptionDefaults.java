@@ -8,10 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** Provides default values for the connection and authentication options that a command line omits. */
 public interface ConnectionOptionDefaults {
 
-    /**
-     * Implemented by a top-level CLI command that has its own source of option defaults besides environment variables,
-     * such as saved connection profiles.
-     */
+    /** A top-level CLI command with its own source of option defaults, such as connection profiles. */
     interface Source {
         /** Returns the defaults for a subcommand whose arguments have already been parsed. */
         ConnectionOptionDefaults defaultsOf(CommandSpec command);
@@ -20,10 +17,7 @@ public interface ConnectionOptionDefaults {
     /** @param option the option's long name without leading dashes, such as {@code secret-file} */
     Optional<String> of(String option);
 
-    /**
-     * Returns the option defaults of the top-level CLI command if it provides any, and otherwise those from environment
-     * variables.
-     */
+    /** Returns the top-level command's option defaults if it has any, or else those from the environment. */
     static ConnectionOptionDefaults ofCommand(CommandSpec command) {
         return command.root().userObject() instanceof Source source
                 ? source.defaultsOf(command)

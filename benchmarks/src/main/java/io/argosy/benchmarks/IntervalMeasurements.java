@@ -22,10 +22,7 @@ record IntervalMeasurements(
         double stolen,
         int processors) {
 
-    /**
-     * The largest fraction of the machine's CPU time that unrelated processes and virtual machines may use before a
-     * measurement interval counts as disturbed.
-     */
+    /** An interval counts as disturbed if other processes and virtual machines use more of the CPU time. */
     static final double OTHERS_SHARE_MAX = 0.08;
 
     IntervalMeasurements {

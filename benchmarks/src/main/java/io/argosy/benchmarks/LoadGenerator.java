@@ -12,7 +12,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /** Sends messages to a system from background threads until it is stopped or reaches its message limit. */
 final class LoadGenerator {
@@ -111,15 +110,12 @@ final class LoadGenerator {
     }
 
     private void sendUnthrottled(Sender sender) throws InterruptedException {
-        Completion completion = new Completion() {
-            @Override
-            public void done(int messages, @Nullable Throwable failure) {
-                inFlightPermits.ifPresent(permits -> permits.release(messages));
-                if (failure == null) {
-                    counters.done(messages);
-                } else if (!stopped) {
-                    counters.failed(messages, failure);
-                }
+        Completion completion = (messages, failure) -> {
+            inFlightPermits.ifPresent(permits -> permits.release(messages));
+            if (failure == null) {
+                counters.done(messages);
+            } else if (!stopped) {
+                counters.failed(messages, failure);
             }
         };
         for (long number = nextSequence.getAndIncrement();
@@ -150,10 +146,7 @@ final class LoadGenerator {
         }
     }
 
-    /**
-     * Sends on a fixed schedule (open loop). Latency is measured from the scheduled time, so that it includes queueing
-     * delay.
-     */
+    /** Sends on a fixed schedule (open loop). Latency starts at the scheduled time, to include queueing delay. */
     private void sendAtFixedRate(Sender sender, int thread) throws InterruptedException {
         double periodNanos = TimeUnit.SECONDS.toNanos(1) * profile.threads / profile.ratePerSecond;
         long startNanos = System.nanoTime() + (long) (periodNanos * thread / profile.threads);
@@ -203,9 +196,7 @@ final class LoadGenerator {
         return stamped;
     }
 
-    /**
-     * Waits until the configured total number of messages has been sent, and each has been acknowledged or has failed.
-     */
+    /** Waits until the configured number of messages has been acknowledged or has failed. */
     void awaitLimit() throws Exception {
         for (Thread thread : threads) {
             thread.join();
@@ -225,8 +216,7 @@ final class LoadGenerator {
     /** Throws if no message was acknowledged, because the results would be meaningless. */
     void requireAcknowledged() throws Exception {
         if (counters.completedCount() == 0) {
-            // Asynchronous sends can take a long time to fail, so send one message synchronously to throw the
-            // underlying error.
+            // Asynchronous sends can take long to fail, so a synchronous send throws the underlying error.
             senders.get(0).sendAndWait(profile.target.topic(0), body(0, System.nanoTime()));
             throw new IllegalStateException("no message was acknowledged while it was measured, and one was after that:"
                     + " measure for longer");
@@ -236,9 +226,7 @@ final class LoadGenerator {
     /** Stops sending, without waiting for in-flight messages. */
     void stop() {
         stopped = true;
-        for (Thread thread : threads) {
-            thread.interrupt();
-        }
+        threads.forEach(Thread::interrupt);
         long deadlineNanos = System.nanoTime() + END_MAX.toNanos();
         for (Thread thread : threads) {
             try {

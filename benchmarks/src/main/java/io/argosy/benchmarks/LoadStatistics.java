@@ -22,9 +22,7 @@ final class LoadStatistics {
         done.add(messages);
     }
 
-    /**
-     * Counts one message, and records its latency from {@code dueNanos}, the time at which it was scheduled to be sent.
-     */
+    /** Counts one message, and records its latency from its scheduled send time. */
     void recordCompletion(long dueNanos) {
         done.increment();
         latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));

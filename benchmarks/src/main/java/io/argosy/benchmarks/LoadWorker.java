@@ -24,10 +24,7 @@ final class LoadWorker {
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
     private static final int CONNECT_ATTEMPTS = 10;
     private static final double POLL_SECONDS = 0.005;
-    /**
-     * The time to wait after deleting a topic. Kafka deletes the topic's files a second later, which must not disturb
-     * the next run.
-     */
+    /** Kafka deletes a topic's files a second after the topic, which must not disturb the next run. */
     private static final double FILE_DELETION_SECONDS = 1.5;
 
     /** Opens a client of the system under test with the given driver options. */
@@ -37,10 +34,7 @@ final class LoadWorker {
 
     private record Backlog(Driver driver, String topic, long messages) {}
 
-    /**
-     * What the measuring thread does while other threads send messages: it sleeps or consumes until a deadline, and
-     * returns the number of messages that it consumed.
-     */
+    /** Sleeps or consumes until a deadline while other threads send, and returns the number of messages consumed. */
     private interface Activity {
         long runUntil(long deadlineNanos) throws Exception;
     }
@@ -184,10 +178,7 @@ final class LoadWorker {
         }
     }
 
-    /**
-     * Deletes the workload's topic. Closes the producers first, because they would otherwise keep requesting metadata
-     * for the deleted topic.
-     */
+    /** Closes the producers first, because they would keep requesting metadata for the deleted topic. */
     private Map<String, Double> deleteTopic(Workload workload) throws Exception {
         closeSenders();
         if (topics.remove(workload.topic())) {

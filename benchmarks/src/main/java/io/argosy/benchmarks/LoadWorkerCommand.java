@@ -15,10 +15,7 @@ import picocli.CommandLine.Command;
 @Command(name = "worker", description = "Runs the requests on standard input, one line of JSON each, until it ends.")
 final class LoadWorkerCommand extends BaseBenchmarkCommand {
 
-    /**
-     * The prefix of an output line with results as JSON. It is needed because client libraries also write to standard
-     * output.
-     */
+    /** Marks a line with results as JSON, because client libraries also write to standard output. */
     static final String RESULT_PREFIX = "@result ";
     /** The prefix of an output line with the reason why a request failed. */
     static final String ERROR_PREFIX = "@error ";

@@ -21,9 +21,7 @@ record LoadWorkerRequest(Action action, Workload workload, double leadInSeconds,
         FILL,
         /** Reads the previously written backlog of messages once, and measures the consumer's throughput. */
         DRAIN,
-        /**
-         * Measures the workload's sends while a consumer repeatedly reads the previously written backlog of messages.
-         */
+        /** Measures sends while a consumer repeatedly reads the backlog. */
         PRODUCE_DURING_DRAIN,
         DELETE_TOPIC
     }

@@ -14,10 +14,7 @@ import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A broker cluster under test that runs on this machine, started and stopped by a script in {@code benchmarks/systems}.
- * Not thread-safe.
- */
+/** A cluster on this machine that a script in {@code benchmarks/systems} starts and stops. Not thread-safe. */
 final class LocalBenchmarkCluster implements ComparedSystem {
 
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);

@@ -17,10 +17,7 @@ final class LongestAckPauseTracker {
         count++;
     }
 
-    /**
-     * Forgets the longest gap between acknowledgments seen so far. The time of the last acknowledgment is kept, so a
-     * gap that is in progress is still measured in full.
-     */
+    /** Forgets the longest gap so far. A gap that is in progress is still measured in full. */
     synchronized void reset() {
         longestNanos = 0;
     }

@@ -4,9 +4,7 @@ import io.argosy.benchmarks.Driver.Sender;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Benchmarks a cluster with many queues: idle resource use, latency at a fixed rate, peak throughput and restart time.
- */
+/** Measures idle resource use, latency at a fixed rate, peak throughput and restart time with many queues. */
 final class ManyQueuesBenchmark {
 
     private static final double SETTLE_SECONDS = 20;

@@ -31,10 +31,7 @@ final class MeasurementSeries {
                 .sum();
     }
 
-    /**
-     * Returns whether at least one measurement interval was quiet, meaning that unrelated processes used little CPU
-     * during it.
-     */
+    /** Returns whether other processes used little CPU in at least one interval. */
     boolean hasQuietInterval() {
         return quietCount() > 0;
     }
@@ -45,20 +42,14 @@ final class MeasurementSeries {
                 : List.copyOf(intervals);
     }
 
-    /**
-     * Returns the totals over the measurement intervals that other processes did not disturb, or over all intervals if
-     * every one was disturbed.
-     */
+    /** Returns the totals of the undisturbed intervals, or of all intervals if every one was disturbed. */
     IntervalMeasurements total() {
         return countedIntervals().stream()
                 .reduce(IntervalMeasurements::plus)
                 .orElseThrow(() -> new IllegalStateException("nothing measured"));
     }
 
-    /**
-     * Returns the number of failed messages in all measurement intervals, including those that are excluded from the
-     * result because other processes disturbed them.
-     */
+    /** Returns the failed messages of all intervals, including the disturbed ones. */
     long failures() {
         return intervals.stream().mapToLong(IntervalMeasurements::failures).sum();
     }

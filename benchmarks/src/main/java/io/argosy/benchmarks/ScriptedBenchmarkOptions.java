@@ -5,10 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * The options of a benchmark that starts its own {@link ScriptedCluster}. The script that calls the benchmark documents
- * and validates them.
- */
+/** The options of a benchmark with its own {@link ScriptedCluster}. The calling script documents and validates them. */
 final class ScriptedBenchmarkOptions {
 
     @Option(names = "--dir", required = true)

@@ -80,10 +80,7 @@ public final class TlsOptions {
         return caFile == null && isInsecure() ? Optional.empty() : file(caFile, "tls-ca");
     }
 
-    /**
-     * The files of a client certificate. This record duplicates {@code PemFiles}, because benchmarks of other brokers
-     * run without Argosy's libraries on the class path.
-     */
+    /** Duplicates {@code PemFiles}, because benchmarks of other brokers run without Argosy's libraries. */
     public record ClientCertificate(Path certificateChain, Path key) {}
 
     public Optional<ClientCertificate> certificate() {

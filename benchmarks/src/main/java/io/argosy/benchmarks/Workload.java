@@ -29,9 +29,7 @@ record Workload(
         options = Map.copyOf(options);
     }
 
-    /**
-     * Returns a workload in which one thread sends 1 KiB messages at maximum speed, and the client chooses the queues.
-     */
+    /** Returns a workload in which one thread sends 1 KiB messages at full speed, to queues the client chooses. */
     static Workload of(String driver, Map<String, String> options, String topic, int queues) {
         return new Workload(driver, options, topic, queues, false, KIB, 0, 1, 0);
     }
