@@ -2,10 +2,7 @@ package io.argosy.chaos;
 
 import java.util.Arrays;
 
-/**
- * Records when send acknowledgements arrived, to measure the longest time without a successful send around a fault.
- * Thread-safe.
- */
+/** Records when sends were acknowledged, to measure the longest gap around a fault. Thread-safe. */
 public final class AckTimestampRecorder {
 
     /**
@@ -48,10 +45,7 @@ public final class AckTimestampRecorder {
         return longest;
     }
 
-    /**
-     * Returns the array index from which to search for timestamps after {@code fromNanos}. All timestamps before that
-     * index are at or before {@code fromNanos}.
-     */
+    /** Returns an index before which all timestamps are at or before {@code fromNanos}. */
     private int searchStartIndex(long fromNanos) {
         int first = count;
         for (int earlier = 0; first > 0 && earlier < REORDER_MAX; first--) {

@@ -26,9 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Tests replica catch-up: fills the log, replaces every replica under a steady load, and counts failed and lost sends.
- */
+/** Fills the log, replaces every replica under a steady load, and counts failed and lost sends. */
 @Command(name = "catchup", mixinStandardHelpOptions = true)
 public final class Catchup implements Callable<Integer> {
 
@@ -88,11 +86,9 @@ public final class Catchup implements Callable<Integer> {
         Map<String, String> settings = new HashMap<>(Map.of("ARGOSY_TOPIC_QUEUES", "1"));
         if (trimmed) {
             settings.put("ARGOSY_RAFT_MAX_BYTES", (int) (logMib / TRIM_THRESHOLD) + "MiB");
-            // Retention deletes only whole segments. Keep segments small, or the log would fill up before one can be
-            // deleted.
+            // Retention deletes only whole segments, so large segments would let the log fill up first.
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
         }
-        boolean good;
         try (ProcessCluster cluster = clusterOptions.cluster(settings)) {
             cluster.start();
             startedNanos = System.nanoTime();
@@ -112,9 +108,8 @@ public final class Catchup implements Callable<Integer> {
                     producer.flush();
                 }
             }
-            good = report(cluster);
+            return report(cluster) ? 0 : 1;
         }
-        return good ? 0 : 1;
     }
 
     private void fillLog(ProcessCluster cluster, Producer producer) throws Exception {
@@ -225,9 +220,7 @@ public final class Catchup implements Callable<Integer> {
         TreeSet<Integer> stored = new TreeSet<>();
         try (var reader =
                 new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "catchup-reader")) {
-            reader.readQueue(LOAD_TOPIC, 0)
-                    .forEach(message ->
-                            stored.add(Integer.valueOf(message.getBody().toString(StandardCharsets.UTF_8))));
+            reader.readBodies(LOAD_TOPIC, 0).forEach(body -> stored.add(Integer.valueOf(body)));
         }
         int from = stored.isEmpty() ? 0 : stored.first();
         // Messages that retention deleted during the test do not count as lost.

@@ -19,10 +19,7 @@ public final class NodeJsScriptRunner {
         this.project = project;
     }
 
-    /**
-     * Returns whether the Node.js test scripts can run, which requires that {@code home} is a source checkout and that
-     * Node.js and npm are installed.
-     */
+    /** Returns whether {@code home} is a source checkout, and Node.js and npm are installed. */
     public static boolean canRun(Path home) {
         return Files.isDirectory(scripts(home))
                 && commandSucceeds("node", "--version")
@@ -44,10 +41,7 @@ public final class NodeJsScriptRunner {
         }
     }
 
-    /**
-     * Returns a script runner, or empty if Node.js is unavailable or {@code scripts/setup-tests.sh} has not installed
-     * the RocketMQ Node.js client.
-     */
+    /** Returns empty if Node.js or its RocketMQ client from {@code scripts/setup-tests.sh} is missing. */
     public static Optional<NodeJsScriptRunner> findInstalled(Path home) {
         Path project = home.resolve("target/tools/node-client").toAbsolutePath();
         return Files.exists(project.resolve("installed")) && canRun(home)

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -40,15 +41,6 @@ public class ProcessCluster implements AutoCloseable {
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private static final long SCRIPT_SECONDS_MAX = 120;
-
-    private static final Pattern COMMIT_INDEX_METRIC =
-            Pattern.compile("^argosy_raft_commit_index(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
-
-    private static final Pattern TERM_METRIC =
-            Pattern.compile("^argosy_raft_term(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
-
-    private static final Pattern LEADER_METRIC =
-            Pattern.compile("^argosy_raft_leader(\\{[^}]*\\})? 1(\\.0)?$", Pattern.MULTILINE);
 
     /** The timeout for adding a replica, which must copy the whole log. */
     private static final long CATCH_UP_SECONDS_MAX = 1800;
@@ -87,7 +79,7 @@ public class ProcessCluster implements AutoCloseable {
         return new ProcessCluster(home, directory.resolve(name), replicaPort(nodes), nodes, environment);
     }
 
-    /** Returns the scripts directory: {@code scriptsDirectory} in a checkout, {@code bin} in a distribution. */
+    /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
     private Path scriptsDirectory() {
         Path inSources = home.resolve("scripts");
         return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
@@ -112,6 +104,14 @@ public class ProcessCluster implements AutoCloseable {
 
     public String replicaAddress(int replica) {
         return "127.0.0.1:" + replicaPort(replica);
+    }
+
+    String peerAddress(int replica) {
+        return "127.0.0.1:" + (replicaPort(replica) + 1);
+    }
+
+    Path secretFile() {
+        return directory.resolve("cluster.secret");
     }
 
     public int replicaPort(int replica) {
@@ -186,10 +186,20 @@ public class ProcessCluster implements AutoCloseable {
         return result.exitCode == 0 ? OptionalInt.of(Integer.parseInt(result.output.strip())) : OptionalInt.empty();
     }
 
-    /**
-     * Returns whether a replica reports ready: it knows a leader and has applied the entries committed before it
-     * started.
-     */
+    /** Waits until one of the replicas is the leader and is ready, and returns its ID. */
+    public int awaitReadyLeader(List<Integer> replicas) {
+        int[] leader = new int[1];
+        PollingWaiter.await("a leader is elected", () -> {
+            leader[0] = replicas.stream()
+                    .filter(replica -> isLeader(replica) && isReady(replica))
+                    .findFirst()
+                    .orElse(0);
+            return leader[0] != 0;
+        });
+        return leader[0];
+    }
+
+    /** Returns whether a replica knows a leader and has applied the entries committed before it started. */
     public boolean isReady(int replica) {
         return returnsHttpOk(replica, "/readyz");
     }
@@ -203,27 +213,26 @@ public class ProcessCluster implements AutoCloseable {
         return httpGet(replica, path).map(HttpResponse::statusCode).orElse(0) == 200;
     }
 
-    /**
-     * Returns whether a replica reports that it is the leader. Cheaper than {@link #leader}, which queries all
-     * replicas.
-     */
+    /** Asks only this replica, which is cheaper than {@link #leader}. */
     public boolean isLeader(int replica) {
-        return LEADER_METRIC.matcher(metrics(replica)).find();
+        return metric(replica, "argosy_raft_leader").orElse(0) == 1;
     }
 
     /** Returns a replica's commit index, or 0 if the replica does not respond. */
     public long commitIndex(int replica) {
-        return number(replica, COMMIT_INDEX_METRIC);
+        return metric(replica, "argosy_raft_commit_index").orElse(0);
     }
 
     /** Returns a replica's current term, or 0 if the replica does not respond. */
     public long term(int replica) {
-        return number(replica, TERM_METRIC);
+        return metric(replica, "argosy_raft_term").orElse(0);
     }
 
-    private long number(int replica, Pattern metric) {
-        Matcher found = metric.matcher(metrics(replica));
-        return found.find() ? (long) Double.parseDouble(found.group(1)) : 0;
+    /** Returns the first sample of a metric, or empty if there is none or the replica does not respond. */
+    OptionalLong metric(int replica, String name) {
+        Matcher found =
+                Pattern.compile("(?m)^" + name + "(?:\\{[^}]*\\})? (\\S+)$").matcher(metrics(replica));
+        return found.find() ? OptionalLong.of((long) Double.parseDouble(found.group(1))) : OptionalLong.empty();
     }
 
     /** Returns a replica's metrics in Prometheus text format, or an empty string if the replica does not respond. */
@@ -286,10 +295,13 @@ public class ProcessCluster implements AutoCloseable {
         return execute(ArgosyMain.commandLineFor(arguments), arguments);
     }
 
+    public boolean cliSucceeds(String... arguments) {
+        return cliResult(arguments).exitCode == 0;
+    }
+
     private ScriptResult execute(CommandLine line, String[] arguments) {
         ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
-        List<String> where =
-                List.of("--endpoints=" + endpoints(), "--secret-file=" + directory.resolve("cluster.secret"));
+        List<String> where = List.of("--endpoints=" + endpoints(), "--secret-file=" + secretFile());
         StringWriter output = new StringWriter();
         PrintWriter both = new PrintWriter(output, true);
         String[] words = called.connectsToCluster() ? called.withOptions(where) : arguments;

@@ -15,6 +15,7 @@ import org.apache.rocketmq.client.apis.consumer.PushConsumer;
 import org.apache.rocketmq.client.apis.consumer.SimpleConsumer;
 import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageBuilder;
+import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.apache.rocketmq.client.apis.producer.TransactionChecker;
 
@@ -100,6 +101,10 @@ public final class RocketMqClientFactory {
 
     private static MessageBuilder builder(String topic, byte[] body) {
         return PROVIDER.newMessageBuilder().setTopic(topic).setBody(body);
+    }
+
+    static String bodyOf(MessageView message) {
+        return StandardCharsets.UTF_8.decode(message.getBody()).toString();
     }
 
     private static byte[] bytes(String body) {

@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
@@ -44,8 +43,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AutoClose;
@@ -102,10 +99,10 @@ class AbusiveClientsIT {
     }
 
     private static String createUser(String name) throws IOException {
-        String created = cluster.runCli("user", "create", name, "-o", "json");
+        String secret = cluster.createUser(name);
         cluster.runCli("topic", "create", name, "--queues", "1");
         cluster.runCli("acl", "grant", name, "publish", "topic:" + name);
-        return new ObjectMapper().readTree(created).get("secret").asText();
+        return secret;
     }
 
     @Test
@@ -230,9 +227,9 @@ class AbusiveClientsIT {
             String heartbeat = "{\"clientID\":\"c\",\"consumerDataSet\":[{\"groupName\":\"tenant-" + i
                     + "\",\"subscriptionDataSet\":[{\"topic\":\"tenant\",\"expressionType\":\"SQL92\",\"subString\":\""
                     + filter + "\"}]}]}";
-            if (responses.add(() ->
-                            current.call(HEARTBEAT_CODE, Map.of(), heartbeat).code())
-                    == SUCCESS_CODE) {
+            int code = responses.add(
+                    () -> current.call(HEARTBEAT_CODE, Map.of(), heartbeat).code());
+            if (code == SUCCESS_CODE) {
                 connection = tenantSocket();
             }
         }
@@ -243,10 +240,8 @@ class AbusiveClientsIT {
 
     /** Without a share, these responses would take 1.2 GB. */
     private void leaveFetchesUnread() throws Exception {
-        assertThat(tenantSocket()
-                        .call(SEND_CODE, sendFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]))
-                        .remark())
-                .isEmpty();
+        Received sent = tenantSocket().call(SEND_CODE, sendFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]));
+        assertThat(sent.remark()).isEmpty();
         // A fixed window, because gRPC would otherwise enlarge it until it has buffered whole responses.
         ManagedChannel channel = NettyChannelBuilder.forTarget(cluster.replicaAddress(leader))
                 .flowControlWindow(MIB)
@@ -304,10 +299,8 @@ class AbusiveClientsIT {
     private RemotingSocket tenantSocket() throws IOException {
         RemotingSocket connection = new RemotingSocket(cluster.replicaPort(leader), "tenant", tenantSecret);
         closeables.add(connection);
-        assertThat(connection
-                        .call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"c\"}")
-                        .remark())
-                .isEmpty();
+        Received response = connection.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"c\"}");
+        assertThat(response.remark()).isEmpty();
         return connection;
     }
 
@@ -318,23 +311,16 @@ class AbusiveClientsIT {
         Mac mac = Mac.getInstance("HmacSHA1");
         mac.init(new SecretKeySpec(tenantSecret.getBytes(UTF_8), "HmacSHA1"));
         Metadata headers = new Metadata();
-        Map.of(
-                        "x-mq-client-id",
-                        "reader",
-                        "x-mq-date-time",
-                        date,
-                        "authorization",
-                        "MQv2-HMAC-SHA1 Credential=tenant, SignedHeaders=x-mq-date-time, Signature="
-                                + HexFormat.of().formatHex(mac.doFinal(date.getBytes(UTF_8))))
+        String authorization = "MQv2-HMAC-SHA1 Credential=tenant, SignedHeaders=x-mq-date-time, Signature="
+                + HexFormat.of().formatHex(mac.doFinal(date.getBytes(UTF_8)));
+        Map.of("x-mq-client-id", "reader", "x-mq-date-time", date, "authorization", authorization)
                 .forEach((name, value) -> headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
         return headers;
     }
 
     /** Returns -1 if the broker does not respond. */
     private long metric(String name) {
-        Matcher value = Pattern.compile("^" + name + "(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE)
-                .matcher(cluster.metrics(leader));
-        return value.find() ? (long) Double.parseDouble(value.group(1)) : -1;
+        return cluster.metric(leader, name).orElse(-1);
     }
 
     /** The codes and response times of one kind of request. */

@@ -8,14 +8,15 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Holds the arrows between modules that ARCHITECTURE.md draws. Changing one here is a design discussion. */
+/** Enforces the module dependencies in ARCHITECTURE.md. Changing one is a design decision. */
 class ArchitectureIT {
 
-    /** What each module may know of ours, besides itself. */
+    /** The other modules that each module may use. */
     private static final Map<String, List<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(
             Map.entry("archive", List.of()),
             Map.entry("proto", List.of()),
@@ -35,20 +36,14 @@ class ArchitectureIT {
             .withImportOption(location -> !location.contains("/io/argosy/proto/"))
             .importPackages("io.argosy");
 
+    static Stream<String> modules() {
+        return ALLOWED_DEPENDENCIES.keySet().stream()
+                .filter(module -> !module.equals("proto"))
+                .sorted();
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "archive",
-                "server",
-                "wire",
-                "raft",
-                "client",
-                "admin",
-                "console",
-                "namesrv",
-                "broker",
-                "embedded"
-            })
+    @MethodSource("modules")
     void moduleHasOnlyAllowedDependencies(String module) {
         String[] forbidden = ALLOWED_DEPENDENCIES.keySet().stream()
                 .filter(other -> !other.equals(module))

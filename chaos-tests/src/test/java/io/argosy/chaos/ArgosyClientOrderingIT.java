@@ -26,12 +26,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Messages in order, for later and within transactions, from our own client, while the leader dies. */
+/** Sends ordered, delayed and transactional messages with the Argosy Java client while the leader is killed. */
 @ExtendWith(SharedCluster.class)
 @LongRun
 class ArgosyClientOrderingIT {
@@ -42,6 +42,8 @@ class ArgosyClientOrderingIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static TestCluster cluster;
+
+    @AutoClose
     private static ArgosyClient client;
 
     private final Queue<String> problems = new ConcurrentLinkedQueue<>();
@@ -49,7 +51,7 @@ class ArgosyClientOrderingIT {
     @BeforeAll
     static void connect(TestCluster shared) {
         cluster = shared;
-        client = TestCluster.client(cluster.endpoints()).build();
+        client = cluster.newClient();
         cluster.retryCli(TIMEOUT, "topic", "create", "our-steps", "--type", "fifo", "--queues", "1");
         // On a busy machine the first call of a process takes longer than any later one.
         await().atMost(TIMEOUT)
@@ -57,12 +59,7 @@ class ArgosyClientOrderingIT {
                 .until(() -> client.queues("our-steps").size() == 1);
     }
 
-    @AfterAll
-    static void disconnect() {
-        client.close();
-    }
-
-    /** Works on groups side by side, and sees whether each comes in order. */
+    /** Processes message groups concurrently, and checks the order within each. */
     private final class OrderChecker {
         private final Map<String, Integer> lastStepByGroup = new ConcurrentHashMap<>();
         private final Set<String> inFlight = ConcurrentHashMap.newKeySet();

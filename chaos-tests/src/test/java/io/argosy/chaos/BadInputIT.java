@@ -1,5 +1,7 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RawGrpcClient.message;
+import static io.argosy.chaos.RawGrpcClient.resource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -22,7 +24,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -34,33 +36,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BadInputIT {
 
     private static TestCluster cluster;
+
+    @AutoClose
     private static RawGrpcClient client;
 
     @BeforeAll
     static void connect(TestCluster shared) {
         cluster = shared;
         client = new RawGrpcClient(cluster.replicaAddress(1), "bad-input-client");
-        assertThat(sendCode(RawGrpcClient.message("good", "G0", "good").build()))
-                .isEqualTo(Code.OK);
-    }
-
-    @AfterAll
-    static void disconnect() {
-        client.close();
+        assertSend(message("good", "G0", "good"), Code.OK);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "with space", "ümlaut", "a/b", "TBW102", "rmq_sys_x"})
     void illegalTopicNamesAreRejected(String topic) {
-        assertThat(sendCode(RawGrpcClient.message(topic, "M1", "x").build())).isEqualTo(Code.ILLEGAL_TOPIC);
+        assertSend(message(topic, "M1", "x"), Code.ILLEGAL_TOPIC);
     }
 
     @Test
     void topicNameOf127CharactersIsTheLongest() {
-        assertThat(sendCode(RawGrpcClient.message("t".repeat(127), "M2", "x").build()))
-                .isEqualTo(Code.OK);
-        assertThat(sendCode(RawGrpcClient.message("t".repeat(128), "M3", "x").build()))
-                .isEqualTo(Code.ILLEGAL_TOPIC);
+        assertSend(message("t".repeat(127), "M2", "x"), Code.OK);
+        assertSend(message("t".repeat(128), "M3", "x"), Code.ILLEGAL_TOPIC);
     }
 
     @ParameterizedTest
@@ -71,8 +67,7 @@ class BadInputIT {
 
     @Test
     void emptyBodyIsRejectedAndNothingIsStored() {
-        assertThat(sendCode(RawGrpcClient.message("empty-body", "M4", "").build()))
-                .isEqualTo(Code.MESSAGE_BODY_EMPTY);
+        assertSend(message("empty-body", "M4", ""), Code.MESSAGE_BODY_EMPTY);
         assertThat(client.readQueue("empty-body", 0)).isEmpty();
     }
 
@@ -80,39 +75,30 @@ class BadInputIT {
     void bodyOf4MiBIsTheLargest() {
         ByteString largest = ByteString.copyFrom(new byte[4 << 20]);
 
-        assertThat(sendCode(RawGrpcClient.message("large", "M5", "")
-                        .setBody(largest)
-                        .build()))
-                .isEqualTo(Code.OK);
-        assertThat(sendCode(RawGrpcClient.message("large", "M6", "")
-                        .setBody(largest.concat(ByteString.copyFromUtf8("x")))
-                        .build()))
-                .isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
+        assertSend(message("large", "M5", "").setBody(largest), Code.OK);
+        ByteString tooLarge = largest.concat(ByteString.copyFromUtf8("x"));
+        assertSend(message("large", "M6", "").setBody(tooLarge), Code.MESSAGE_BODY_TOO_LARGE);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {6, 12})
     void farOversizedBodyIsRejectedAsTooLarge(int mebibytes) {
-        Message message = RawGrpcClient.message("much-too-large", "M" + mebibytes, "")
-                .setBody(ByteString.copyFrom(new byte[mebibytes << 20]))
-                .build();
+        ByteString body = ByteString.copyFrom(new byte[mebibytes << 20]);
 
-        assertThat(sendCode(message)).isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
+        assertSend(message("much-too-large", "M" + mebibytes, "").setBody(body), Code.MESSAGE_BODY_TOO_LARGE);
         assertThat(client.readQueue("much-too-large", 0)).isEmpty();
     }
 
     @Test
     void oversizedPropertiesAreRejected() {
-        Message.Builder many = RawGrpcClient.message("properties", "M7", "x");
+        Message.Builder many = message("properties", "M7", "x");
         for (int i = 0; i < 129; i++) {
             many.putUserProperties("k" + i, "v");
         }
-        Message large = RawGrpcClient.message("properties", "M8", "x")
-                .putUserProperties("k", "v".repeat(16 << 10))
-                .build();
+        Message.Builder large = message("properties", "M8", "x").putUserProperties("k", "v".repeat(16 << 10));
 
-        assertThat(sendCode(many.build())).isEqualTo(Code.MESSAGE_PROPERTIES_TOO_LARGE);
-        assertThat(sendCode(large)).isEqualTo(Code.MESSAGE_PROPERTIES_TOO_LARGE);
+        assertSend(many, Code.MESSAGE_PROPERTIES_TOO_LARGE);
+        assertSend(large, Code.MESSAGE_PROPERTIES_TOO_LARGE);
         assertThat(client.readQueue("properties", 0)).isEmpty();
     }
 
@@ -120,8 +106,8 @@ class BadInputIT {
     void unknownReceiptHandleIsRejected() {
         var response = client.stub()
                 .ackMessage(AckMessageRequest.newBuilder()
-                        .setGroup(RawGrpcClient.resource("g"))
-                        .setTopic(RawGrpcClient.resource("good"))
+                        .setGroup(resource("g"))
+                        .setTopic(resource("good"))
                         .addEntries(
                                 AckMessageEntry.newBuilder().setMessageId("M9").setReceiptHandle("no-such-handle"))
                         .build());
@@ -134,8 +120,8 @@ class BadInputIT {
     void negativeOffsetIsRejected() {
         var response = client.stub()
                 .pullMessage(PullMessageRequest.newBuilder()
-                        .setGroup(RawGrpcClient.resource("g"))
-                        .setMessageQueue(MessageQueue.newBuilder().setTopic(RawGrpcClient.resource("good")))
+                        .setGroup(resource("g"))
+                        .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("good")))
                         .setOffset(-1)
                         .setBatchSize(1)
                         .build());
@@ -147,7 +133,7 @@ class BadInputIT {
     void missingClientIdIsRejected() {
         SendMessageResponse response = client.anonymousStub()
                 .sendMessage(SendMessageRequest.newBuilder()
-                        .addMessages(RawGrpcClient.message("good", "M10", "x"))
+                        .addMessages(message("good", "M10", "x"))
                         .build());
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
@@ -169,20 +155,18 @@ class BadInputIT {
             assertThat(reset).hasMessageMatching("(?s).*([Rr]eset|[Bb]roken pipe|abort).*");
         }
 
-        assertThat(sendCode(RawGrpcClient.message("good", "after-garbage-" + portOffset, "x")
-                        .build()))
-                .isEqualTo(Code.OK);
+        assertSend(message("good", "after-garbage-" + portOffset, "x"), Code.OK);
     }
 
-    private static Code sendCode(Message message) {
-        return client.send(message).getStatus().getCode();
+    private static void assertSend(Message.Builder message, Code expected) {
+        assertThat(client.send(message.build()).getStatus().getCode()).isEqualTo(expected);
     }
 
     private static Status receive(String group, String topic) {
         Iterator<ReceiveMessageResponse> response = client.stub()
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
-                        .setGroup(RawGrpcClient.resource(group))
-                        .setMessageQueue(MessageQueue.newBuilder().setTopic(RawGrpcClient.resource(topic)))
+                        .setGroup(resource(group))
+                        .setMessageQueue(MessageQueue.newBuilder().setTopic(resource(topic)))
                         .setFilterExpression(FilterExpression.newBuilder()
                                 .setType(FilterType.TAG)
                                 .setExpression("*"))

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bits flip in any file of one replica: it is repaired from its peers, or does not start and names the way out. What
- * was flipped is never served, and no send fails.
+ * Flips bits in each file of one replica. The replica is repaired from its peers, or fails to start and says how to
+ * recover. Corrupt data is never served, and no send fails.
  */
 @LongRun
 class BitFlipIT {
@@ -40,7 +40,7 @@ class BitFlipIT {
     private static final int MESSAGES = 1500;
     private static final String FILLER = "-" + "x".repeat(4000);
 
-    /** After the header of a file of the log, and within its first entries. */
+    /** After a segment's header, within its first entries. */
     private static final long BIT_FLIP_POSITION = 20_000;
 
     private static TestCluster cluster;
@@ -49,8 +49,8 @@ class BitFlipIT {
     @BeforeAll
     static void startAndFill() {
         cluster = TestCluster.start("bitflip", Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB"));
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
-                // So that each file of the log holds several.
+        try (ArgosyClient client = cluster.newClient();
+                // Small batches, so that each segment holds several.
                 Producer producer = client.producer().batch(128 << 10, 100).build()) {
             List<CompletableFuture<?>> sends = new ArrayList<>();
             for (int i = 0; i < MESSAGES; i++) {
@@ -91,11 +91,7 @@ class BitFlipIT {
             flipByte(cluster.replicaDirectory(victim).resolve("tailmark"), 9);
             flipByte(cluster.replicaDirectory(victim).resolve("membership"), 9);
 
-            JsonNode scrubbed = scrub();
-
-            assertThat(scrubbed.get("damaged").asLong()).isGreaterThanOrEqualTo(before + 2);
-            assertThat(scrubbed.get("repaired")).isEqualTo(scrubbed.get("damaged"));
-            assertThat(scrubbed.get("open")).isEmpty();
+            assertThat(scrubAndAssertRepaired()).isGreaterThanOrEqualTo(before + 2);
             awaitHealthy();
             victimLeadsAndServesWhatWasSent();
             assertThat(load.finish()).isNotEmpty();
@@ -113,13 +109,9 @@ class BitFlipIT {
                 flipFirstBody(file);
             }
 
-            // Until it is repaired, or another one leads, a read is refused or ends early.
+            // Until the repair or a failover, a read is rejected or ends early.
             await().ignoreException(StatusRuntimeException.class).until(() -> servedMessageCount() == MESSAGES);
-            JsonNode scrubbed = scrub();
-
-            assertThat(scrubbed.get("damaged").asLong()).isGreaterThanOrEqualTo(before + sealed.size());
-            assertThat(scrubbed.get("repaired")).isEqualTo(scrubbed.get("damaged"));
-            assertThat(scrubbed.get("open")).isEmpty();
+            assertThat(scrubAndAssertRepaired()).isGreaterThanOrEqualTo(before + sealed.size());
             victimLeadsAndServesWhatWasSent();
             assertThat(load.finish()).isNotEmpty();
         }
@@ -137,15 +129,12 @@ class BitFlipIT {
             flipByte(state("IDENTITY"), 9);
             flipByte(directory.resolve("identity"), 9);
 
-            JsonNode scrubbed = scrub();
-
-            assertThat(scrubbed.get("repaired")).isEqualTo(scrubbed.get("damaged"));
-            assertThat(scrubbed.get("open")).isEmpty();
+            scrubAndAssertRepaired();
             victimLeadsAndServesWhatWasSent();
 
             // The scrub wrote the identity again; RocksDB reads these files of its own at a start only.
             stopVictim();
-            startVictim();
+            cluster.restart(victim);
             victimLeadsAndServesWhatWasSent();
             assertThat(load.finish()).isNotEmpty();
         }
@@ -161,13 +150,13 @@ class BitFlipIT {
             flipByte(directory.resolve("tailmark"), 9);
             flipByte(directory.resolve("membership"), 9);
             Files.writeString(directory.resolve("LOCK"), "?");
-            startVictim();
+            cluster.restart(victim);
 
             stopVictim();
             List<Path> log = files(".log");
             flipByte(log.get(log.size() - 1), BIT_FLIP_POSITION);
             flipByte(directory.resolve("hardstate"), 9);
-            startVictim();
+            cluster.restart(victim);
 
             stopVictim();
             flipByte(directory.resolve("identity"), 9);
@@ -178,7 +167,7 @@ class BitFlipIT {
                             + " is corrupt: the identity of the store is unknown. Restore the"
                             + " file, or remove the replica from its group and add it again empty.");
             flipByte(directory.resolve("identity"), 9);
-            startVictim();
+            cluster.restart(victim);
 
             victimLeadsAndServesWhatWasSent();
             assertThat(load.finish()).isNotEmpty();
@@ -192,7 +181,7 @@ class BitFlipIT {
             List<Path> log = files(".log");
             appendHalfAWrite(log.get(log.size() - 1));
 
-            startVictim();
+            cluster.restart(victim);
 
             victimLeadsAndServesWhatWasSent();
             assertThat(load.finish()).isNotEmpty();
@@ -204,11 +193,11 @@ class BitFlipIT {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             // An orderly stop leaves tables.
             stopVictim();
-            startVictim();
+            cluster.restart(victim);
             flipByte(state("\\d+\\.sst"), 9);
             cluster.cliResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
             await().until(this::victimIsDown);
-            startVictim();
+            cluster.restart(victim);
 
             stopVictim();
             flipByte(state("OPTIONS-\\d+"), 9);
@@ -270,17 +259,21 @@ class BitFlipIT {
         ScriptResult scrub = cluster.cliResult(
                 "raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000", "-o", "json");
         assertThat(scrub.exitCode()).as(scrub.output()).isZero();
-        // Progress stands before it, for people.
+        // Progress lines precede the JSON.
         String json = scrub.output().substring(scrub.output().indexOf('{'));
         return new ObjectMapper().readTree(json).get("replicas").get(0);
     }
 
-    private void stopVictim() {
-        cluster.runScript("stop", Integer.toString(victim));
+    /** Returns the replica's count of corruptions found. */
+    private long scrubAndAssertRepaired() throws IOException {
+        JsonNode scrubbed = scrub();
+        assertThat(scrubbed.get("repaired")).isEqualTo(scrubbed.get("damaged"));
+        assertThat(scrubbed.get("open")).isEmpty();
+        return scrubbed.get("damaged").asLong();
     }
 
-    private void startVictim() {
-        cluster.restart(victim);
+    private void stopVictim() {
+        cluster.runScript("stop", Integer.toString(victim));
     }
 
     private void awaitHealthy() {
@@ -292,7 +285,7 @@ class BitFlipIT {
     }
 
     private void victimLeadsAndServesWhatWasSent() {
-        // Refused if it leads already.
+        // The transfer is rejected if the victim is already the leader.
         ScriptResult transfer =
                 cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victim));
         assertThat(cluster.leader()).as(transfer.output()).hasValue(victim);
@@ -301,10 +294,7 @@ class BitFlipIT {
 
     /** How many messages the victim serves, each of which must be as it was sent. */
     private int servedMessageCount() {
-        List<String> bodies;
-        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(victim), "reader")) {
-            bodies = client.readBodies(TOPIC, 0);
-        }
+        List<String> bodies = cluster.storedBodies(victim, TOPIC);
         for (int i = 0; i < bodies.size(); i++) {
             assertThat(bodies.get(i)).isEqualTo(i + FILLER);
         }

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/** A real browser without a window, moved by its own protocol for tools. It reaches nothing but this machine. */
+/** A headless browser, controlled through the DevTools protocol. It can reach only this machine. */
 final class Browser implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -97,11 +97,9 @@ final class Browser implements AutoCloseable {
 
     private WebSocket connect(int port) throws Exception {
         HttpClient http = HttpClient.newHttpClient();
-        JsonNode pages = JSON.readTree(http.send(
-                        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/json/list"))
-                                .build(),
-                        BodyHandlers.ofString())
-                .body());
+        URI list = URI.create("http://127.0.0.1:" + port + "/json/list");
+        var response = http.send(HttpRequest.newBuilder(list).build(), BodyHandlers.ofString());
+        JsonNode pages = JSON.readTree(response.body());
         for (JsonNode page : pages) {
             if (page.path("type").asText().equals("page")) {
                 return http.newWebSocketBuilder()
@@ -130,24 +128,24 @@ final class Browser implements AutoCloseable {
 
     private void onMessage(String text) {
         try {
-            JsonNode said = JSON.readTree(text);
-            if (said.has("id")) {
-                Optional.ofNullable(pendingCommands.remove(said.path("id").asInt()))
-                        .ifPresent(response -> response.complete(said));
-            } else if (said.path("method").asText().equals("Runtime.exceptionThrown")) {
-                errors.add(said.path("params").path("exceptionDetails").toString());
-            } else if (said.path("method").asText().equals("Log.entryAdded")
-                    && said.at("/params/entry/level").asText().equals("error")
+            JsonNode message = JSON.readTree(text);
+            if (message.has("id")) {
+                Optional.ofNullable(pendingCommands.remove(message.path("id").asInt()))
+                        .ifPresent(response -> response.complete(message));
+            } else if (message.path("method").asText().equals("Runtime.exceptionThrown")) {
+                errors.add(message.path("params").path("exceptionDetails").toString());
+            } else if (message.path("method").asText().equals("Log.entryAdded")
+                    && message.at("/params/entry/level").asText().equals("error")
                     // A request that failed because the console was asked during an outage is no fault of a page.
-                    && !said.at("/params/entry/source").asText().equals("network")) {
-                errors.add(said.at("/params/entry/text").asText());
+                    && !message.at("/params/entry/source").asText().equals("network")) {
+                errors.add(message.at("/params/entry/text").asText());
             }
         } catch (IOException e) {
-            errors.add("the browser said no JSON: " + e);
+            errors.add("the browser sent invalid JSON: " + e);
         }
     }
 
-    /** What pages complained about. */
+    /** Returns the script errors of all pages so far. */
     List<String> errors() {
         return List.copyOf(errors);
     }
@@ -156,21 +154,21 @@ final class Browser implements AutoCloseable {
         int id = number.incrementAndGet();
         CompletableFuture<JsonNode> response = new CompletableFuture<>();
         pendingCommands.put(id, response);
-        ObjectNode question = JSON.createObjectNode().put("id", id).put("method", method);
-        question.set("params", JSON.valueToTree(parameters));
-        socket.sendText(question.toString(), true).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        JsonNode said = response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        if (said.has("error")) {
-            throw new IllegalStateException(method + ": " + said.path("error"));
+        ObjectNode request = JSON.createObjectNode().put("id", id).put("method", method);
+        request.set("params", JSON.valueToTree(parameters));
+        socket.sendText(request.toString(), true).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        JsonNode message = response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        if (message.has("error")) {
+            throw new IllegalStateException(method + ": " + message.path("error"));
         }
-        return said.path("result");
+        return message.path("result");
     }
 
     void open(String address) throws Exception {
         sendCommand("Page.navigate", Map.of("url", address));
     }
 
-    /** Only characters that the page's script would get from a person, who may also open windows. */
+    /** Runs a script as a user gesture, so that it may open windows, and returns its value as text. */
     String evaluate(String script) throws Exception {
         JsonNode result = sendCommand(
                 "Runtime.evaluate",
@@ -180,6 +178,14 @@ final class Browser implements AutoCloseable {
         }
         JsonNode value = result.at("/result/value");
         return value.isValueNode() ? value.asText() : value.toString();
+    }
+
+    String text(String selector) throws Exception {
+        return evaluate("document.querySelector('" + selector + "').textContent");
+    }
+
+    void click(String selector) throws Exception {
+        evaluate("document.querySelector('" + selector + "').click()");
     }
 
     /** Waits until the script says true. */
@@ -194,13 +200,13 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    void setViewport(int width, int height, boolean dark) throws Exception {
+    void setWidth(int width) throws Exception {
         sendCommand(
                 "Emulation.setDeviceMetricsOverride",
-                Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
+                Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", width < 600));
         sendCommand(
                 "Emulation.setEmulatedMedia",
-                Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light"))));
+                Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", "light"))));
     }
 
     /** @param name such as {@code Europe/Berlin} */

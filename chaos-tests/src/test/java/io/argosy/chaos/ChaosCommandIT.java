@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.argosy.embedded.PortBlockReservation;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -16,37 +13,13 @@ class ChaosCommandIT {
 
     @Test
     void leaderKillViolatesNoGuarantee() throws Exception {
-        Path work = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work")));
-        Path directory = work.resolve("chaos-command");
-        Path output = work.resolve("chaos-command.log");
+        Path directory = TestCluster.work("chaos-command");
         RunDirectoryCleaner.delete(directory);
-        try (PortBlockReservation reservation = TestCluster.claimPorts()) {
-            ProcessBuilder builder = new ProcessBuilder(
-                    Path.of(TestCluster.requiredProperty("argosy.home"), "scripts", "argosy")
-                            .toString(),
-                    "chaos",
-                    "run");
-            builder.command().addAll(List.of("--scenario", "S1", "--minutes", "0", "--rate", "20"));
-            builder.command()
-                    .addAll(List.of(
-                            "--dir",
-                            directory.toString(),
-                            "--base-port",
-                            Integer.toString(reservation.ports().namesrv())));
-            builder.environment()
-                    .putAll(TestCluster.withTestDefaults(
-                            Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS))));
-            Process run = builder.redirectErrorStream(true)
-                    .redirectOutput(output.toFile())
-                    .start();
-            try {
-                assertThat(run.waitFor()).as("%s", Files.readString(output)).isZero();
-            } finally {
-                // After a timeout, this signal makes the command stop its cluster.
-                run.destroy();
-                run.onExit().join();
-            }
-        }
+        Map<String, String> environment = TestCluster.withTestDefaults(
+                Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS)));
+
+        ChaosScenarioRunner.assertScriptSucceeds(
+                "scripts/argosy", "chaos run --scenario S1 --minutes 0 --rate 20", directory, environment);
 
         JsonNode result =
                 new ObjectMapper().readTree(directory.resolve("result.json").toFile());

@@ -11,9 +11,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine;
 
 /** Runs a scenario of {@code scripts/chaos.sh} with each of its faults once. A failed run keeps its directory. */
@@ -27,21 +29,37 @@ final class ChaosScenarioRunner {
         }
     }
 
+    /** Runs a script that starts its own cluster in the directory. The output is stored beside that directory. */
+    static void assertScriptSucceeds(String script, String arguments, Path directory, Map<String, String> environment)
+            throws IOException, InterruptedException {
+        Path output = Files.createDirectories(TestCluster.work()).resolve(directory.getFileName() + ".log");
+        try (PortBlockReservation reservation = TestCluster.claimPorts()) {
+            String basePort = Integer.toString(reservation.ports().namesrv());
+            ProcessBuilder builder = new ProcessBuilder(TestCluster.home(script).toString());
+            builder.command().addAll(List.of(arguments.split(" ", -1)));
+            builder.command().addAll(List.of("--dir", directory.toString(), "--base-port", basePort));
+            builder.environment().putAll(environment);
+            builder.redirectErrorStream(true).redirectOutput(output.toFile());
+            Process run = builder.start();
+            try {
+                assertThat(run.waitFor()).as("%s", Files.readString(output)).isZero();
+            } finally {
+                // After a timeout, this signal makes the script stop its cluster.
+                run.destroy();
+                run.onExit().join();
+            }
+        }
+    }
+
     private static void run(String scenario, PortBlockReservation reservation) throws IOException {
-        Path directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("chaos-" + scenario);
+        Path directory = TestCluster.work("chaos-" + scenario);
         RunDirectoryCleaner.delete(directory);
 
-        List<String> options = new ArrayList<>(List.of(
-                "--home",
-                TestCluster.requiredProperty("argosy.home"),
-                "--dir",
-                directory.toString(),
-                "--base-port",
-                Integer.toString(reservation.ports().namesrv()),
-                "--seconds",
-                "0",
-                "--rate",
-                "200"));
+        String basePort = Integer.toString(reservation.ports().namesrv());
+        List<String> options =
+                new ArrayList<>(List.of("--home", TestCluster.home().toString()));
+        options.addAll(List.of("--dir", directory.toString(), "--base-port", basePort));
+        options.addAll(List.of("--seconds", "0", "--rate", "200"));
         if (scenario.equals("S9")) {
             options.addAll(List.of("--first-release", Release.LEVEL_7.unpack().toString()));
         }

@@ -35,18 +35,16 @@ class ClientErrorsIT {
 
     private static TestCluster cluster;
 
-    /** @param row of the reasons on the page, by the beginning of its case */
+    /** @param row the start of this case's row in the page's table of errors */
     private record Case(String row, String user, String secret, String action, String topic) {
 
         String[] arguments(String endpoint) {
             return new String[] {endpoint, user, secret, action, topic, action.equals("send") ? "1" : "billing"};
         }
 
-        /** The page has other names. */
+        /** Returns the documented error, with this case's user and topic. */
         String text() throws IOException {
-            String line = Files.readAllLines(
-                            Path.of(TestCluster.requiredProperty("argosy.home"), "docs/reference/errors.md"))
-                    .stream()
+            String line = Files.readAllLines(TestCluster.home("docs/reference/errors.md")).stream()
                     .filter(each -> each.startsWith("| " + row))
                     .findFirst()
                     .orElseThrow();
@@ -67,11 +65,11 @@ class ClientErrorsIT {
     private static final Case NO_PERMISSION =
             new Case("No permission on the topic", "reader", SECRET, "send", "foreign");
 
-    /** A Python client hears it from the call, which knows the right that it needs. */
+    /** The Python client gets the error from the send request, which names the required permission. */
     private static final Case NO_PERMISSION_PYTHON =
             new Case("Send without the publish permission", "reader", SECRET, "send", "foreign");
 
-    /** They take the one connection of their user at each replica. */
+    /** These producers use up their user's connection quota at each replica. */
     private static final List<Producer> connectionHolders = new ArrayList<>();
 
     @BeforeAll
@@ -120,10 +118,6 @@ class ClientErrorsIT {
         return List.of(cluster.endpoints(), cluster.replicaAddress(1));
     }
 
-    private static String peerPort() {
-        return "127.0.0.1:" + (cluster.replicaPort(1) + 1);
-    }
-
     /** Tries the peer, admin and metrics ports of a replica, and the name server's registration and metrics ports. */
     @ParameterizedTest
     @ValueSource(strings = {"plaintext", "tls", "unverified tls"})
@@ -155,7 +149,7 @@ class ClientErrorsIT {
                         .contains(rejected.text());
             }
         }
-        softly.assertThat(run(node, peerPort(), "slow", SECRET, "send", TOPIC, "1"))
+        softly.assertThat(run(node, cluster.peerAddress(1), "slow", SECRET, "send", TOPIC, "1"))
                 .contains("this port takes TLS only: it is for the servers of a cluster");
         softly.assertThat(run(node, cluster.endpoints(), "slow", SECRET, "send", TOPIC, "6"))
                 .startsWith("done");
@@ -180,11 +174,12 @@ class ClientErrorsIT {
                         .contains(rejected.action + ": ", rejected.text());
             }
         }
-        softly.assertThat(python.run(SECONDS_MAX, "refused.py", peerPort(), "slow", SECRET, "send", TOPIC, "1"))
+        softly.assertThat(python.run(
+                        SECONDS_MAX, "refused.py", cluster.peerAddress(1), "slow", SECRET, "send", TOPIC, "1"))
                 .contains("send: failed to fetch topic:" + TOPIC + " route");
         softly.assertThat(
                         python.run(SECONDS_MAX, "refused.py", cluster.endpoints(), "slow", SECRET, "send", TOPIC, "6"))
-                .as("it repeats no send that is refused for a quota")
+                .as("a rate quota must not fail the sends, because this client does not retry them")
                 .contains("done");
         softly.assertAll();
     }

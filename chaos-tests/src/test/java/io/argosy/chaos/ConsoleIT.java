@@ -7,9 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.wire.testing.LongRun;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -26,6 +24,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -39,7 +38,7 @@ class ConsoleIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /** A name as long as it may be; nothing of it may be lost on a page. */
+    /** A name of the maximum length, which no page may truncate. */
     private static final String LONG_NAME = "long-" + "x".repeat(118) + "-end";
 
     private static final String LONG_GROUP = LONG_NAME.substring(7);
@@ -47,10 +46,10 @@ class ConsoleIT {
     private static final String XSS_PAYLOAD = "<img src=x onerror=\"window.pwned=1\">'\"";
     private static final String RIGHT_TO_LEFT = "\u202eevil\u202c \u0645\u0631\u062d\u0628\u0627";
 
-    /** As a proxy passes it on. */
+    /** A path prefix that a reverse proxy adds. */
     private static final String PROXY_PATH = "/tools/argosy/";
 
-    /** Hardly that of the machine, and off by three quarters of an hour. */
+    /** Unlikely to be the machine's zone, and its offset is not a whole hour. */
     private static final ZoneId ZONE = ZoneId.of("Asia/Kathmandu");
 
     /** Names that are copied as something else, and cells that hide each other or lie outside of their table. */
@@ -83,32 +82,22 @@ class ConsoleIT {
                 program.isPresent(),
                 "SKIPPED: there is no chromium (Debian: apt-get install chromium), so the console's pages are not tested");
         cluster = shared;
-        directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("console");
+        directory = TestCluster.work("console");
         Files.createDirectories(directory);
         createTestData();
-        ProcessBuilder builder = new ProcessBuilder(
-                        Path.of(TestCluster.requiredProperty("argosy.home"), "scripts", "argosy")
-                                .toString(),
-                        "console",
-                        "--port",
-                        "0")
-                .redirectErrorStream(true);
-        builder.environment()
-                .putAll(Map.of(
-                        "ARGOSY_ENDPOINTS",
-                        cluster.endpoints(),
-                        "ARGOSY_SECRET_FILE",
-                        cluster.directory().resolve("cluster.secret").toString()));
-        builder.environment().put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
+        ProcessBuilder builder =
+                new ProcessBuilder(TestCluster.home("scripts/argosy").toString(), "console", "--port", "0");
+        Map<String, String> environment = builder.redirectErrorStream(true).environment();
+        environment.put("ARGOSY_ENDPOINTS", cluster.endpoints());
+        environment.put("ARGOSY_SECRET_FILE", cluster.secretFile().toString());
+        environment.put("JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS));
         console = builder.start();
-        BufferedReader said =
-                new BufferedReader(new InputStreamReader(console.getInputStream(), StandardCharsets.UTF_8));
-        address = Optional.ofNullable(said.readLine())
-                .orElseThrow()
+        address = Objects.requireNonNull(
+                        console.inputReader(StandardCharsets.UTF_8).readLine())
                 .replaceFirst(".* (http\\S+)", "$1")
                 .replace("/?", PROXY_PATH + "?");
         browser = new Browser(program.orElseThrow(), directory.resolve("browser"));
-        browser.setViewport(1280, 900, false);
+        browser.setWidth(1280);
         browser.setTimeZone(ZONE.getId());
         browser.open(address);
         browser.await("location.search === '' && !!document.querySelector('main h1')");
@@ -202,7 +191,7 @@ class ConsoleIT {
             assertThat(browser.evaluate("String(window.pwned)")).as(page).isEqualTo("undefined");
             assertThat(text).as(page + " has a time in UTC").doesNotContainPattern("\\dT\\d\\d:[\\d:.]+Z");
             for (int width : List.of(390, 1280)) {
-                browser.setViewport(width, 900, false);
+                browser.setWidth(width);
                 // Nothing is wider than the page, once charts have followed.
                 browser.await("document.documentElement.scrollWidth <= " + width);
                 assertThat(browser.evaluate(LAYOUT_CHECK_SCRIPT))
@@ -308,9 +297,9 @@ class ConsoleIT {
                                 + " restorable 08:45:00 09:45:00 gap 09:45:00 ongoing",
                         "To start the backup to file:/mnt/backup")
                 .doesNotContain("undefined", "NaN");
-        browser.setViewport(390, 900, false);
+        browser.setWidth(390);
         String badlyShown = browser.evaluate(LAYOUT_CHECK_SCRIPT);
-        browser.setViewport(1280, 900, false);
+        browser.setWidth(1280);
         assertThat(badlyShown).isEmpty();
     }
 
@@ -355,8 +344,7 @@ class ConsoleIT {
                   body: String.raw`{"id":12345678901234567891,"2":[1.10, {},[ ]],"note":"<img src=x>, \\"{a}\\": \\\\"}` }
                 """);
 
-        assertThat(browser.evaluate("document.querySelector('pre.message').textContent"))
-                .isEqualTo("""
+        assertThat(browser.text("pre.message")).isEqualTo("""
                 {
                   "id": 12345678901234567891,
                   "2": [
@@ -366,8 +354,7 @@ class ConsoleIT {
                   ],
                   "note": "<img src=x>, \\"{a}\\": \\\\"
                 }""");
-        assertThat(browser.evaluate("document.querySelector('.raw pre').textContent"))
-                .startsWith("{\"id\":123");
+        assertThat(browser.text(".raw pre")).startsWith("{\"id\":123");
         assertThat(browser.evaluate("document.querySelectorAll('main img').length"))
                 .isEqualTo("0");
         assertThat(browser.evaluate("""
@@ -394,13 +381,13 @@ class ConsoleIT {
     @LongRun
     void liveTailShowsANewMessageWithoutAReload() throws Exception {
         openPage("messages?topic=" + LONG_NAME);
-        browser.evaluate("document.querySelector('main .acts a').click()");
+        browser.click("main .acts a");
         browser.await("!!document.querySelector('[data-live]')");
 
         runInConsole("'produce', '-m', 'just arrived', '" + LONG_NAME + "'");
 
         browser.await("document.querySelector('main').innerText.includes('just arrived')");
-        browser.evaluate("document.querySelector('main .acts a').click()");
+        browser.click("main .acts a");
         browser.await("!location.hash.includes('live') && !document.querySelector('[data-live]')");
     }
 
@@ -428,7 +415,7 @@ class ConsoleIT {
                 """))
                 .as("wide, tall, and the forecast below its label")
                 .isEqualTo("true,true,true");
-        assertThat(browser.evaluate("document.querySelector('.chart .note.late').textContent"))
+        assertThat(browser.text(".chart .note.late"))
                 .as("the label describes the end of the dashed line")
                 .isEqualTo("in 3 s: 1,000");
     }
@@ -475,10 +462,10 @@ class ConsoleIT {
         assertThat(openPage(browser.evaluate("document.querySelector('main td a').hash.slice(2)")))
                 .contains("returns", "Moved to the dead-letter queue");
 
-        browser.evaluate("document.querySelector('.lives button').click()");
+        browser.click(".lives button");
         browser.await(
                 "/redrive 1 .*this consumer group only/.test(document.querySelector('dialog .answer').textContent)");
-        browser.evaluate("document.querySelector('dialog button.main').click()");
+        browser.click("dialog button.main");
         browser.await("!document.querySelector('dialog') && !document.querySelector('.lives button')");
 
         openPage("messages?topic=redriven-once");
@@ -506,7 +493,7 @@ class ConsoleIT {
         cluster.runCli("topic", "delete", "mistake", "--yes");
         assertThat(openPage("deleted")).contains("mistake");
 
-        browser.evaluate("document.querySelector('main tbody button').click()");
+        browser.click("main tbody button");
         browser.await("!!document.querySelector('dialog[open]')");
         browser.evaluate("document.querySelector('dialog form').requestSubmit()");
         browser.await(
@@ -550,8 +537,7 @@ class ConsoleIT {
     @LongRun
     void loggedInUserSeesOnlyPermittedResources() throws Exception {
         cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
-        String secret =
-                cluster.cliJson("user", "create", "clerk").path("secret").asText();
+        String secret = cluster.createUser("clerk");
         cluster.runCli("acl", "grant", "clerk", "describe", "topic:-looks");
         cluster.runCli("cluster", "access", "log");
         try {
@@ -577,7 +563,7 @@ class ConsoleIT {
             assertThat(browser.evaluate("document.cookie")).isEmpty();
 
             anotherTabLogsInAgain(secret);
-            browser.evaluate("document.querySelector('#guest button').click()");
+            browser.click("#guest button");
             browser.await("!!document.querySelector('input[type=password]')");
         } finally {
             cluster.runCli("cluster", "access", "off");
@@ -588,7 +574,7 @@ class ConsoleIT {
         browser.await("!!document.querySelector('nav ul')");
     }
 
-    /** What is typed stays while a refusal comes, and so does the page if the end of one comes after the login. */
+    /** A rejected request keeps the login form's input, and one that completes after the login keeps the page. */
     private static void aLateRejectionLocksNothing(String secret) throws Exception {
         browser.evaluate("""
                 import('./session.js').then(async session => {
@@ -618,7 +604,7 @@ class ConsoleIT {
         browser.await("answered && !!document.querySelector('nav ul')");
     }
 
-    /** This one asks nothing meanwhile; both go on with the new login. */
+    /** The first tab sends no request meanwhile. Both tabs continue with the new login. */
     private static void anotherTabLogsInAgain(String secret) throws Exception {
         browser.evaluate("window.other = open('#/clients'); true");
         browser.await("!!other.document.querySelector('#guest button')");
@@ -646,10 +632,8 @@ class ConsoleIT {
         HttpRequest request = HttpRequest.newBuilder(URI.create(address.replaceFirst("\\?.*", "api/overview")))
                 .header("X-Argosy-Console", address.replaceFirst(".*token=", ""))
                 .build();
-        return HttpClient.newHttpClient()
-                        .send(request, HttpResponse.BodyHandlers.discarding())
-                        .statusCode()
-                == 200;
+        var response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.discarding());
+        return response.statusCode() == 200;
     }
 
     @Test
@@ -677,20 +661,18 @@ class ConsoleIT {
         String text = openPage("dead/-reads");
         assertThat(text).contains("moved by an operator");
 
-        browser.evaluate("document.querySelector('main button.main').click()");
+        browser.click("main button.main");
         assertThat(browser.evaluate("document.querySelector('dialog button.main').disabled"))
                 .as("before the outcome shows, Enter does nothing")
                 .isEqualTo("true");
         browser.await("/argosy dlq redrive/.test(document.querySelector('dialog code').textContent)");
         browser.await("/1/.test(document.querySelector('dialog .answer').textContent)");
-        browser.evaluate("document.querySelector('dialog button.main').click()");
+        browser.click("dialog button.main");
         browser.await("!document.querySelector('dialog')");
 
-        await().atMost(TIMEOUT)
-                .until(() -> new ObjectMapper()
-                                .readTree(cluster.runCli("message", "list", "-o", "json", "--", "-looks"))
-                                .path("items")
-                                .size()
-                        == 3);
+        await().atMost(TIMEOUT).until(() -> {
+            String list = cluster.runCli("message", "list", "-o", "json", "--", "-looks");
+            return new ObjectMapper().readTree(list).path("items").size() == 3;
+        });
     }
 }

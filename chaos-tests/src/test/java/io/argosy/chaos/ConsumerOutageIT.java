@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -64,7 +65,7 @@ class ConsumerOutageIT {
         final Application simpleApplication;
         final List<Application> applications;
 
-        /** The database is away until this file is there. */
+        /** The consumers fail until this file exists. */
         final Path recoveryMarker;
 
         ConsumerPair(TestCluster cluster, String language, Path directory) throws Exception {
@@ -74,20 +75,13 @@ class ConsumerOutageIT {
             this.simpleApplication = new Application(topic + "-asking");
             this.applications = List.of(pushApplication, simpleApplication);
             this.recoveryMarker = directory.resolve("repaired");
-            try (Producer producer =
-                    TestCluster.grpcClient(cluster.endpoints(), true).producer(topic)) {
+            try (Producer producer = cluster.grpcClient().producer(topic)) {
                 for (int i = 0; i < MESSAGES; i++) {
                     producer.send(RocketMqClientFactory.message(topic, "invoice-" + i));
                 }
             }
-            cluster.runCli(
-                    "group",
-                    "create",
-                    pushApplication.group,
-                    "--delays",
-                    RETRY_DELAY.toSeconds() + "s",
-                    "--timeout",
-                    "1m");
+            String delay = RETRY_DELAY.toSeconds() + "s";
+            cluster.runCli("group", "create", pushApplication.group, "--delays", delay, "--timeout", "1m");
         }
 
         boolean tryProcess(Application application, MessageView view) {
@@ -95,7 +89,7 @@ class ConsumerOutageIT {
                 application.failedNanos.add(System.nanoTime());
                 return false;
             }
-            application.processedMessages.add(UTF_8.decode(view.getBody()).toString());
+            application.processedMessages.add(bodyOf(view));
             return true;
         }
 
@@ -111,15 +105,14 @@ class ConsumerOutageIT {
         }
 
         /** @param workUntil lets the consumers work until a condition holds */
-        void waitsWhoeverLeadsAndMakesNoDeadLetter(Consumer<Callable<Boolean>> workUntil) throws IOException {
+        void assertBackoffSurvivesFailover(Consumer<Callable<Boolean>> workUntil) throws IOException {
             workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
             applications.forEach(application -> application.failedNanos.clear());
             cluster.restart(killed);
             workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
-            assertThat(cluster.cliResult("group", "explain", pushApplication.group)
-                            .output())
+            assertThat(cluster.cliOutput("group", "explain", pushApplication.group))
                     .contains("All deliveries from " + topic + " have failed since");
 
             Files.createFile(recoveryMarker);
@@ -136,7 +129,7 @@ class ConsumerOutageIT {
     @Test
     void javaClientSurvivesAConsumerOutage(TestCluster cluster, @TempDir Path directory) throws Exception {
         ConsumerPair shop = new ConsumerPair(cluster, "java", directory);
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         PushConsumer push = client.pushConsumer(
                 shop.pushApplication.group,
                 shop.topic,
@@ -144,7 +137,7 @@ class ConsumerOutageIT {
         try (push;
                 SimpleConsumer simple =
                         client.simpleConsumer(shop.simpleApplication.group, shop.topic, Duration.ofSeconds(2))) {
-            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(until -> await().atMost(TIMEOUT)
+            shop.assertBackoffSurvivesFailover(until -> await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ClientException.class)
                     .until(() -> {
                         for (MessageView view : simple.receive(32, RETRY_DELAY)) {
@@ -171,8 +164,7 @@ class ConsumerOutageIT {
                 shop.recoveryMarker.toString());
         try {
             new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::onOutput), "python").start();
-            shop.waitsWhoeverLeadsAndMakesNoDeadLetter(
-                    until -> await().atMost(TIMEOUT).until(until));
+            shop.assertBackoffSurvivesFailover(until -> await().atMost(TIMEOUT).until(until));
         } finally {
             // By its handle, which leaves the stream to its reader.
             consumers.toHandle().destroyForcibly();

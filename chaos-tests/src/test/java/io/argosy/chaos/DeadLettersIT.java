@@ -1,11 +1,12 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,7 @@ class DeadLettersIT {
 
     @Test
     void failingMessageIsDeadLetteredOnceAcrossFailovers() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent =
                 IntStream.range(0, MESSAGES).mapToObj(i -> "pay-" + i).collect(Collectors.toSet());
         try (Producer producer = client.producer("pays")) {
@@ -56,11 +57,11 @@ class DeadLettersIT {
         }
         Map<String, Integer> tried = new ConcurrentHashMap<>();
         PushConsumer consumer = client.pushConsumer("payers", "pays", view -> {
-            String body = StandardCharsets.UTF_8.decode(view.getBody()).toString();
+            String body = bodyOf(view);
             tried.merge(body, 1, Integer::sum);
             return shouldFail(body) ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
         });
-        try {
+        try (consumer) {
             await().atMost(TIMEOUT)
                     .until(() -> tried.entrySet().stream()
                             .anyMatch(entry -> shouldFail(entry.getKey()) && entry.getValue() == 2));
@@ -74,28 +75,20 @@ class DeadLettersIT {
                     .allMatch(DeadLettersIT::shouldFail);
             assertThat(consumeDeadLetters(client)).containsExactlyInAnyOrderElementsOf(deadLetters());
 
-            // Back to the beginning, with the consumer running: the good ones come again, and the bad ones fail again.
+            // After a seek to the start, all messages are redelivered and the failing ones are dead-lettered again.
             tried.clear();
-            assertThat(cluster.cliJson("group", "seek", "payers", "pays", "--to-earliest")
-                            .get("again")
-                            .asInt())
-                    .isEqualTo(MESSAGES);
+            JsonNode seek = cluster.cliJson("group", "seek", "payers", "pays", "--to-earliest");
+            assertThat(seek.get("again").asInt()).isEqualTo(MESSAGES);
             await().atMost(TIMEOUT)
                     .until(() -> tried.keySet().equals(sent) && deadLetters().size() == MESSAGES / 5);
-        } finally {
-            consumer.close();
         }
     }
 
     private static List<String> deadLetters() throws IOException {
-        List<String> bodies = new ArrayList<>();
-        cluster.cliJson("dlq", "show", "payers", "-n", "1000")
-                .get("items")
-                .forEach(deadLetter -> bodies.add(deadLetter.get("body").asText()));
-        return bodies;
+        return cluster.deadLetterBodies("payers");
     }
 
-    /** They lie in a topic like others. */
+    /** A dead-letter queue can be consumed like any other topic. */
     private static List<String> consumeDeadLetters(RocketMqClientFactory client) throws Exception {
         List<String> bodies = new ArrayList<>();
         try (SimpleConsumer consumer = client.simpleConsumer("auditors", "%DLQ%payers", Duration.ofSeconds(2))) {
@@ -103,9 +96,7 @@ class DeadLettersIT {
                     .ignoreExceptionsInstanceOf(ClientException.class)
                     .until(() -> {
                         for (MessageView view : consumer.receive(32, Duration.ofSeconds(60))) {
-                            bodies.add(StandardCharsets.UTF_8
-                                    .decode(view.getBody())
-                                    .toString());
+                            bodies.add(bodyOf(view));
                             consumer.ack(view);
                         }
                         return bodies.size() >= MESSAGES / 10;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A log that may not grow further refuses messages, stores nothing of them, and serves what it has. */
+/** A full log rejects new messages without storing them, and still serves consumers. */
 @LongRun
 class DiskFullIT {
 
@@ -118,7 +118,7 @@ class DiskFullIT {
 
     private static List<String> consumeUpTo(String topic, String lastId) {
         List<String> ids = new ArrayList<>();
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 SimpleConsumer consumer = client.simpleConsumer(topic + "-readers")
                         .subscribe(topic)
                         .build()) {

@@ -39,7 +39,7 @@ class DiskRecoveryIT {
     @Test
     void corruptLogIsRepairedAndAWipedFollowerIsReplaced(TestCluster cluster) throws IOException {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
             BODIES.forEach(body -> producer.send(Message.of(TOPIC, body.getBytes(UTF_8))));
@@ -80,8 +80,7 @@ class DiskRecoveryIT {
     private static void assertServesAllMessagesAsLeader(TestCluster cluster, int replica) {
         // The transfer is rejected while the replica still fetches log entries.
         await().untilAsserted(() -> {
-            String output = cluster.cliResult("raft", "transfer", "--to", Integer.toString(replica))
-                    .output();
+            String output = cluster.cliOutput("raft", "transfer", "--to", Integer.toString(replica));
             assertThat(cluster.isLeader(replica)).as("%s", output).isTrue();
         });
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {

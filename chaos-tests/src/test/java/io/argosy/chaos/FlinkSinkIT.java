@@ -7,7 +7,6 @@ import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -25,14 +24,11 @@ class FlinkSinkIT {
     @Test
     void noRecordIsLostInACheckpointIntervalOf60SecondsWithAFailover(TestCluster cluster) {
         cluster.runCli("topic", "create", TOPIC, "--queues", "4");
-        try (RemotingClientProcess sink =
-                        RemotingClientProcess.start(RemotingClientProcess.FLINK_SINK, cluster.endpoints());
-                RemotingClientProcess reader = RemotingClientProcess.start("4.9.8", cluster.endpoints(), "poll=2000")) {
+        try (RemotingClientProcess sink = cluster.remotingClient(RemotingClientProcess.FLINK_SINK);
+                RemotingClientProcess reader = cluster.remotingClient("4.9.8", "poll=2000")) {
             reader.request("consuming", "consume", TOPIC, TOPIC);
             writeForHalfAnInterval(sink, "control of the first leader");
-            int leader = await().until(cluster::leader, OptionalInt::isPresent).getAsInt();
-            cluster.kill(leader);
-            cluster.restart(leader);
+            cluster.killAndRestartLeader();
             writeForHalfAnInterval(sink, "control after the failover");
             assertThat(reader.lines("got")).isEmpty();
 
@@ -58,6 +54,6 @@ class FlinkSinkIT {
     }
 
     private static List<String> outputFields(RemotingClientProcess client, String first, int at) {
-        return client.lines(first).stream().map(line -> line.fields().get(at)).toList();
+        return client.lines(first).stream().map(line -> line.field(at)).toList();
     }
 }

@@ -43,15 +43,8 @@ final class HostListCluster implements AutoCloseable {
         this.directory = directory;
         this.cli = new ProcessCluster(home, directory, ports.ports().namesrv(), 3, Map.of());
         String hosts = String.join(",", address(1), address(2), address(3));
-        runCli(
-                "cluster",
-                "init",
-                "--hosts",
-                hosts,
-                "--out",
-                directory.toString(),
-                "--config-dir",
-                directory.toString());
+        String out = directory.toString();
+        runCli("cluster", "init", "--hosts", hosts, "--out", out, "--config-dir", out);
     }
 
     /** Runs a CLI command with the cluster secret, and returns its output. */
@@ -68,7 +61,7 @@ final class HostListCluster implements AutoCloseable {
     }
 
     String peerAddress(int slot) {
-        return "127.0.0.1:" + (cli.replicaPort(slot) + 1);
+        return cli.peerAddress(slot);
     }
 
     String adminAddress(int slot) {

@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -112,16 +113,13 @@ class LoadBalancerIT {
         HaProxy.requireExecutable();
         int port = started(PortBlockReservation.take(1)).ports().namesrv();
         String address = "127.0.0.1:" + port;
-        TestCluster cluster = started(TestCluster.start(
-                "load-balancer",
-                3,
-                Map.of(
-                        "ARGOSY_LOG_FORMAT", "json",
-                        "ARGOSY_RAFT_ELECTION_MIN",
-                                ElectionTiming.DEFAULT.electionMin().toMillis() + "ms",
-                        "ARGOSY_RAFT_ELECTION_MAX",
-                                ElectionTiming.DEFAULT.electionMax().toMillis() + "ms"),
-                unstarted -> configure(unstarted, address, keys)));
+        ElectionTiming timing = ElectionTiming.DEFAULT;
+        Map<String, String> environment = Map.of(
+                "ARGOSY_LOG_FORMAT", "json",
+                "ARGOSY_RAFT_ELECTION_MIN", timing.electionMin().toMillis() + "ms",
+                "ARGOSY_RAFT_ELECTION_MAX", timing.electionMax().toMillis() + "ms");
+        TestCluster cluster = started(
+                TestCluster.start("load-balancer", 3, environment, unstarted -> configure(unstarted, address, keys)));
         started(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, directory));
         Path secret = Files.writeString(directory.resolve("user.secret"), "the-secret-of-root");
         cluster.runCli("user", "create", "root", "--superuser", "--secret-from", secret.toString());
@@ -136,9 +134,7 @@ class LoadBalancerIT {
             // Clients collect on a replica that is never killed, so make that replica the leader for every other kill.
             int busiest = busiestReplica(cluster);
             if (kill % 2 == 0 && !cluster.isLeader(busiest)) {
-                await().until(() -> cluster.cliResult("raft", "transfer", "--to", Integer.toString(busiest))
-                                        .exitCode()
-                                == 0
+                await().until(() -> cluster.cliSucceeds("raft", "transfer", "--to", Integer.toString(busiest))
                         || cluster.isLeader(busiest));
             }
             int leader = await().until(
@@ -201,7 +197,7 @@ class LoadBalancerIT {
             for (int id = 1; id <= 3; id++) {
                 List<String> lines = new ArrayList<>(keys.configLines(cluster, id, address));
                 lines.add("dataDir: " + cluster.replicaDirectory(id));
-                lines.add("secretFile: " + cluster.directory().resolve("cluster.secret"));
+                lines.add("secretFile: " + cluster.secretFile());
                 lines.add("namesrv: 127.0.0.1:" + (cluster.replicaPort(0) + 1));
                 Files.write(cluster.directory().resolve("broker-" + id + ".yaml"), lines);
             }
@@ -212,8 +208,7 @@ class LoadBalancerIT {
 
     private static String documentedConfiguration(TestCluster cluster, String address, String algorithm)
             throws IOException {
-        String page =
-                Files.readString(Path.of(TestCluster.requiredProperty("argosy.home"), "docs/operate/load-balancer.md"));
+        String page = Files.readString(TestCluster.home("docs/operate/load-balancer.md"));
         int begin = page.indexOf('\n', page.indexOf("```properties")) + 1;
         String text = page.substring(begin, page.indexOf("```", begin))
                 .stripIndent()
@@ -309,14 +304,14 @@ class LoadBalancerIT {
         repeat(receivers, "gRPC simple consumer", () -> {
             List<String> bodies = new ArrayList<>();
             for (MessageView message : simple.receive(32, Duration.ofSeconds(10))) {
-                bodies.add(UTF_8.decode(message.getBody()).toString());
+                bodies.add(bodyOf(message));
                 var unused = simple.ackAsync(message); // A lost acknowledgement only causes a redelivery.
             }
             return bodies;
         });
         Queue<Progress> pushed = timeline("gRPC push consumer");
         started(clients.pushConsumer("grpc-push", TOPIC, message -> {
-            pushed.add(new Progress(UTF_8.decode(message.getBody()).toString(), System.nanoTime()));
+            pushed.add(new Progress(bodyOf(message), System.nanoTime()));
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         }));
     }
@@ -375,7 +370,7 @@ class LoadBalancerIT {
                 all.put(
                         "remoting 5.3.3 " + group + " consumer#" + id,
                         progressOf(received.stream()
-                                .filter(line -> line.fields().get(4).equals(id))
+                                .filter(line -> line.field(4).equals(id))
                                 .toList()));
             }
         }
@@ -388,7 +383,7 @@ class LoadBalancerIT {
 
     private static List<Progress> progressOf(List<Line> lines) {
         return lines.stream()
-                .map(line -> new Progress(line.fields().get(2), line.nanos()))
+                .map(line -> new Progress(line.field(2), line.nanos()))
                 .toList();
     }
 

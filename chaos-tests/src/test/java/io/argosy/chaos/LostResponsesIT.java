@@ -45,7 +45,7 @@ class LostResponsesIT {
     @Test
     void messagesOfADroppedResponseAreRedeliveredInTimeOnEveryRoute(TestCluster cluster) throws Exception {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
             var unused = producer.send(Message.of(TOPIC, "order".getBytes(UTF_8)));
         }

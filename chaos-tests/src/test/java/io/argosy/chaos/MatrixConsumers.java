@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,15 +10,13 @@ import io.argosy.client.ArgosyException;
 import io.argosy.client.ConsumeResult;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -67,14 +66,7 @@ final class MatrixConsumers implements AutoCloseable {
         this.client = client;
         this.remotingVersion = remotingVersion;
         this.home = cluster.directory().resolve(accessKey);
-        try {
-            Path conf = Files.createDirectories(home.resolve("conf"));
-            Files.writeString(conf.resolve("logback_tools.xml"), "<configuration/>");
-            Files.writeString(
-                    conf.resolve("tools.yml"), "accessKey: " + accessKey + "\nsecretKey: \"" + secret + "\"\n");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        RemotingClientProcess.configureMqadmin(home, accessKey, '"' + secret + '"');
     }
 
     /** Returns the bodies that consumers of the group have received, with duplicates. */
@@ -82,8 +74,7 @@ final class MatrixConsumers implements AutoCloseable {
         List<String> bodies = new ArrayList<>(bodies(group));
         RemotingClientProcess remoting = processes.get("consumers");
         if (remoting != null) {
-            remoting.lines("got", group)
-                    .forEach(line -> bodies.add(line.fields().get(2)));
+            bodies.addAll(remoting.bodies(group));
         }
         return bodies;
     }
@@ -107,7 +98,7 @@ final class MatrixConsumers implements AutoCloseable {
             case ARGOSY_PULL -> startPull(group, topic, bodies);
             case GRPC_PUSH ->
                 TestCluster.grpcClient(cluster.endpoints(), false).pushConsumer(group, topic, message -> {
-                    bodies.add(UTF_8.decode(message.getBody()).toString());
+                    bodies.add(bodyOf(message));
                     return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
                 });
             case GRPC_SIMPLE -> startSimple(group, topic, bodies);
@@ -139,7 +130,7 @@ final class MatrixConsumers implements AutoCloseable {
                 TestCluster.grpcClient(cluster.endpoints(), false).simpleConsumer(group, topic, Duration.ofSeconds(1));
         return pollUntilClosed(consumer, () -> {
             for (MessageView message : consumer.receive(16, Duration.ofMinutes(5))) {
-                bodies.add(UTF_8.decode(message.getBody()).toString());
+                bodies.add(bodyOf(message));
                 consumer.ack(message);
             }
         });
@@ -147,21 +138,17 @@ final class MatrixConsumers implements AutoCloseable {
 
     private static AutoCloseable pollUntilClosed(AutoCloseable consumer, Poll poll) {
         AtomicBoolean stopping = new AtomicBoolean();
-        Thread poller = new Thread(
-                () -> await().pollInSameThread()
-                        .pollInterval(Duration.ofMillis(50))
-                        .dontCatchUncaughtExceptions()
-                        .forever()
-                        .until(() -> {
-                            try {
-                                poll.pollOnce();
-                            } catch (ClientException | ArgosyException e) {
-                                log.debug(
-                                        "polling failed, as it does while the group is paused or the topic deleted", e);
-                            }
-                            return stopping.get();
-                        }),
-                "matrix consumer");
+        Callable<Boolean> pollAndCheckStop = () -> {
+            try {
+                poll.pollOnce();
+            } catch (ClientException | ArgosyException e) {
+                log.debug("polling failed, as it does while the group is paused or the topic deleted", e);
+            }
+            return stopping.get();
+        };
+        var polling =
+                await().pollInSameThread().pollInterval(Duration.ofMillis(50)).dontCatchUncaughtExceptions();
+        Thread poller = new Thread(() -> polling.forever().until(pollAndCheckStop), "matrix consumer");
         poller.start();
         return () -> {
             stopping.set(true);
@@ -198,8 +185,7 @@ final class MatrixConsumers implements AutoCloseable {
                 .dontCatchUncaughtExceptions()
                 .until(() -> process.lines("done", id), lines -> !lines.isEmpty())
                 .get(0)
-                .fields()
-                .get(2);
+                .field(2);
     }
 
     @Override

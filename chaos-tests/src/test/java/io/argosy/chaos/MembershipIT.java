@@ -20,13 +20,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Replicas come and go while sends go on, none of which fails. */
+/** Adds and removes replicas under load. No send fails. */
 @LongRun
 class MembershipIT {
 
     private static final String TOPIC = "moving";
 
-    /** Small files, and a log that is trimmed soon: who is new gets a snapshot, then older log. */
+    /** A log that is soon trimmed, so that a new replica gets a snapshot and then backfills older segments. */
     private static final Map<String, String> SETTINGS = Map.of(
             "ARGOSY_RAFT_SEGMENT_SIZE", "1MiB",
             "ARGOSY_RAFT_MAX_BYTES", "32MiB");
@@ -53,15 +53,20 @@ class MembershipIT {
             cluster.restartWithoutWaiting(wiped);
             load.awaitProgress();
             assertThat(cluster.log(wiped)).contains("store is empty and belongs to no group");
-            assertRejected("if its disk is new or was wiped it needs a new id", "add", wiped, "--peer", peer(wiped));
+            assertRejected(
+                    "if its disk is new or was wiped it needs a new id",
+                    "add",
+                    wiped,
+                    "--peer",
+                    cluster.peerAddress(wiped));
 
-            // It gets a snapshot and then older log, and is not hollow when it becomes a voter: it may lead at once.
+            // The new replica finishes backfilling before it becomes a voter, so it can lead at once.
             cluster.replace(wiped, 4);
             assertThat(cluster.log(4)).contains("a snapshot is installed");
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", "4");
             assertThat(cluster.leader()).hasValue(4);
             load.awaitProgress();
-            // It answers, from log that it got as files.
+            // The message is in a backfilled segment.
             assertThat(cluster.runCli("message", "get", old)).contains(old);
 
             cluster.add(5);
@@ -79,7 +84,7 @@ class MembershipIT {
             awaitHealthy();
         }
 
-        List<String> stored = storedMessages(cluster.awaitLeader());
+        List<String> stored = cluster.storedBodies(cluster.awaitLeader(), TOPIC);
         assertThat(stored).doesNotHaveDuplicates();
         assertThat(missingMessages(acknowledged, stored)).isEmpty();
         ScriptResult founderAgain = cluster.scriptResult("restart", Integer.toString(lastFounder));
@@ -95,14 +100,13 @@ class MembershipIT {
                 .replaceFirst("(?s).*\"messageId\":\"([0-9A-F]+)\".*", "$1");
     }
 
-    /** By hand, so that it runs on: clients are no longer sent to it all the same. */
+    /** Uses the CLI, so that the process keeps running. Clients must no longer be routed to it. */
     private void removeTheLeader(int leader) {
         cluster.runCli("raft", "remove", "--timeout", "60s", "--replica", Integer.toString(leader));
-        assertRejected("ids cannot be reused", "add", leader, "--peer", peer(leader));
+        assertRejected("ids cannot be reused", "add", leader, "--peer", cluster.peerAddress(leader));
         await().until(() -> cluster.log(leader).contains("no longer registered with name server"));
-        await().until(() -> !cluster.cliResult("cluster", "status", "--timeout", "60s")
-                .output()
-                .contains("g1/" + leader));
+        await().until(() ->
+                !cluster.cliOutput("cluster", "status", "--timeout", "60s").contains("g1/" + leader));
     }
 
     /** The script was not told of the removal: it starts that replica too, which is never ready. */
@@ -137,22 +141,17 @@ class MembershipIT {
         assertThat(result.output()).contains(reason);
     }
 
-    private String peer(int replica) {
-        return "127.0.0.1:" + (cluster.replicaPort(replica) + 1);
-    }
-
     private void awaitHealthy() {
-        await().untilAsserted(() -> assertThat(cluster.cliResult("cluster", "status", "--timeout", "60s")
-                        .output())
+        await().untilAsserted(() -> assertThat(cluster.cliOutput("cluster", "status", "--timeout", "60s"))
                 .doesNotContain("!!"));
     }
 
-    /** The log's beginning is gone everywhere; what the load sends later is less than what lies in it. */
+    /** Fills the log until every replica has trimmed it. The later load is too small to be trimmed. */
     private void fillUntilTrimmed() {
         byte[] body = "x".repeat(8000).getBytes(StandardCharsets.UTF_8);
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
-            // The leader says so, and that may change meanwhile.
+            // Only the leader logs the trim, and the leader may change.
             while (IntStream.rangeClosed(1, 3)
                     .noneMatch(replica -> cluster.log(replica).contains("trimmed the log"))) {
                 List<CompletableFuture<?>> sends = new ArrayList<>();
@@ -162,8 +161,7 @@ class MembershipIT {
                 CompletableFuture.allOf(sends.toArray(CompletableFuture[]::new)).join();
             }
         }
-        await().until(() -> cluster.cliResult("cluster", "status", "--timeout", "60s", "-o", "json")
-                .output()
+        await().until(() -> cluster.cliOutput("cluster", "status", "--timeout", "60s", "-o", "json")
                 .lines()
                 .filter(line -> line.contains("\"firstIndex\""))
                 .noneMatch(line -> line.matches(".*\"firstIndex\" *: *1,.*")));
@@ -173,11 +171,5 @@ class MembershipIT {
         Set<String> missing = new TreeSet<>(acknowledged);
         missing.removeAll(Set.copyOf(stored));
         return missing;
-    }
-
-    private List<String> storedMessages(int replica) {
-        try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
-            return client.readBodies(TOPIC, 0);
-        }
     }
 }

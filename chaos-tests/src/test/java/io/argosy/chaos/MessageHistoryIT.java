@@ -39,16 +39,18 @@ class MessageHistoryIT {
         cluster.retryCli(TIMEOUT, "group", "create", "shippers", "--attempts", "2", "--delays", "1s");
     }
 
+    private static String messageId(String topic, String key) throws IOException {
+        JsonNode found = cluster.cliJson("message", "query", topic, "--key", key);
+        return found.at("/items/0/messageId").asText();
+    }
+
     private static JsonNode messageHistory(String topic, String key) throws IOException {
-        String id = cluster.cliJson("message", "query", topic, "--key", key)
-                .at("/items/0/messageId")
-                .asText();
-        return cluster.cliJson("message", "explain", id);
+        return cluster.cliJson("message", "explain", messageId(topic, key));
     }
 
     @Test
     void historyShowsEveryStepAcrossFailovers() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         AtomicBoolean works = new AtomicBoolean();
         Set<Integer> attempts = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer("parcels")) {
@@ -63,12 +65,11 @@ class MessageHistoryIT {
             attempts.add(view.getDeliveryAttempt());
             return works.get() ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
         });
-        try {
+        try (consumer) {
             await().atMost(TIMEOUT).until(() -> !attempts.isEmpty());
             cluster.killAndRestartLeader();
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.cliResult("dlq", "show", "shippers", "-o", "json")
-                            .output()
+                    .until(() -> cluster.cliOutput("dlq", "show", "shippers", "-o", "json")
                             .contains("to Bremen"));
             cluster.killAndRestartLeader();
             works.set(true);
@@ -78,13 +79,11 @@ class MessageHistoryIT {
                             .path("groups")
                             .findValuesAsText("state")
                             .contains("DONE"));
-        } finally {
-            consumer.close();
         }
 
-        JsonNode life = messageHistory("parcels", "parcel-1");
-        assertThat(life.path("whole").asBoolean()).isTrue();
-        assertThat(life.path("events").findValuesAsText("what"))
+        JsonNode history = messageHistory("parcels", "parcel-1");
+        assertThat(history.path("whole").asBoolean()).isTrue();
+        assertThat(history.path("events").findValuesAsText("what"))
                 .containsSubsequence(
                         "WAITS_FOR_TIME",
                         "CAME_DUE",
@@ -95,13 +94,13 @@ class MessageHistoryIT {
                         "SENT_BACK",
                         "TAKEN",
                         "ACKNOWLEDGED");
-        assertThat(life.path("events").findValuesAsText("reason")).containsExactly("refused by its consumer");
-        assertThat(life.path("groups").findValuesAsText("state")).containsExactlyInAnyOrder("DEAD_LETTER", "DONE");
+        assertThat(history.path("events").findValuesAsText("reason")).containsExactly("refused by its consumer");
+        assertThat(history.path("groups").findValuesAsText("state")).containsExactlyInAnyOrder("DEAD_LETTER", "DONE");
     }
 
     @Test
     void historyShowsTheOutcomeOfATransaction() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         cluster.runCli("topic", "create", "fees", "--type", "normal");
         try (Producer producer = client.transactionProducer("fees", view -> TransactionResolution.UNKNOWN)) {
             for (String key : List.of("kept", "dropped")) {
@@ -119,14 +118,10 @@ class MessageHistoryIT {
                     assertThat(messageHistory("fees", key).path("events").findValuesAsText("what"))
                             .containsExactly("WAITS_FOR_COMMIT", "COMMITTED");
                 } else {
-                    String id = cluster.cliJson("message", "query", "fees", "--key", key)
-                            .at("/items/0/messageId")
-                            .asText();
+                    String id = messageId("fees", key);
                     transaction.rollback();
-                    assertThat(cluster.cliJson("message", "explain", id)
-                                    .path("events")
-                                    .findValuesAsText("what"))
-                            .containsExactly("WAITS_FOR_COMMIT", "WITHDRAWN");
+                    JsonNode events = cluster.cliJson("message", "explain", id).path("events");
+                    assertThat(events.findValuesAsText("what")).containsExactly("WAITS_FOR_COMMIT", "WITHDRAWN");
                 }
             }
         }

@@ -27,31 +27,29 @@ class NameServersIT {
 
     @Test
     void clientSurvivesANameServerOutageAndRoutesAreRebuiltAfterRestart() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         try (Producer producer = client.producer("routes")) {
             producer.send(RocketMqClientFactory.message("routes", "before"));
 
             cluster.killNameServers();
             for (int i = 0; i < 20; i++) {
-                assertThat(producer.send(RocketMqClientFactory.message("routes", "without-" + i))
-                                .getMessageId())
-                        .isNotNull();
+                var receipt = producer.send(RocketMqClientFactory.message("routes", "without-" + i));
+                assertThat(receipt.getMessageId()).isNotNull();
             }
 
             cluster.restartNameServers();
         }
         await().ignoreExceptions().untilAsserted(() -> {
             try (Producer fresh = client.producer("routes")) {
-                assertThat(fresh.send(RocketMqClientFactory.message("routes", "after"))
-                                .getMessageId())
-                        .isNotNull();
+                var receipt = fresh.send(RocketMqClientFactory.message("routes", "after"));
+                assertThat(receipt.getMessageId()).isNotNull();
             }
         });
     }
 
     @Test
     void staleLeaderCannotOverwriteTheRoute() {
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
+        try (ArgosyClient client = cluster.newClient()) {
             Group before = await().ignoreExceptions()
                     .until(() -> group(client), group -> group.leaderId().isPresent());
             int deposed = before.leaderId().orElseThrow();
@@ -64,7 +62,7 @@ class NameServersIT {
             assertThat(after.leaderId().orElseThrow()).isNotEqualTo(deposed);
             cluster.resume(deposed);
 
-            // It says what it thinks as soon as it runs again, and once per heartbeat later.
+            // The old leader registers its stale view as soon as it resumes, and then with every heartbeat.
             await().during(REGISTRATION_WAIT)
                     .atMost(REGISTRATION_WAIT.plusSeconds(60))
                     .until(() -> {

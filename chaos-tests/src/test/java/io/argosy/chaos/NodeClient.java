@@ -10,6 +10,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
@@ -33,11 +35,10 @@ final class NodeClient {
 
     /** Skips the test, visibly, where Node.js is not there. */
     static NodeClient find(String name) throws Exception {
-        Optional<NodeJsScriptRunner> scripts =
-                NodeJsScriptRunner.findInstalled(Path.of(TestCluster.requiredProperty("argosy.home")));
+        Optional<NodeJsScriptRunner> scripts = NodeJsScriptRunner.findInstalled(TestCluster.home());
         Assumptions.assumeTrue(
                 scripts.isPresent(), "SKIPPED: needs Node.js and its RocketMQ client; run scripts/setup-tests.sh");
-        Path directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve(name);
+        Path directory = TestCluster.work(name);
         RunDirectoryCleaner.delete(directory);
         Files.createDirectories(directory);
         return new NodeClient(scripts.orElseThrow(), directory);
@@ -90,8 +91,17 @@ final class NodeClient {
     /** What was printed to a file of {@link #start}, by lines. */
     List<String> lines(String log) throws IOException {
         String printed = Files.readString(directory.resolve(log));
-        // The last line may be on its way.
+        // The last line may be incomplete.
         return printed.substring(0, printed.lastIndexOf('\n') + 1).lines().toList();
+    }
+
+    /** Returns the message bodies that {@code consume.js} has printed. */
+    Set<String> bodies(String... logs) throws IOException {
+        Set<String> bodies = new TreeSet<>();
+        for (String log : logs) {
+            lines(log).forEach(line -> bodies.add(line.split(" ", 3)[2]));
+        }
+        return bodies;
     }
 
     void clear(String log) throws IOException {

@@ -67,17 +67,13 @@ final class OperatorMatrix implements AutoCloseable {
     OperatorMatrix(TestCluster cluster, String prefix, String remotingVersion) throws IOException {
         this.cluster = cluster;
         this.prefix = prefix;
-        String secret = cluster.cliJson("user", "create", prefix, "--superuser")
-                .get("secret")
-                .asText();
-        client = newClient().accessKey(prefix, secret).build();
+        String secret = cluster.createUser(prefix, "--superuser");
+        client = TestCluster.client(cluster.endpoints())
+                .accessKey(prefix, secret)
+                .build();
         admin = client.admin().withTimeout(MatrixConsumers.TIMEOUT);
         producer = client.producer().build();
         consumers = new MatrixConsumers(cluster, client, remotingVersion, prefix, secret);
-    }
-
-    private ArgosyClient.Builder newClient() {
-        return TestCluster.client(cluster.endpoints());
     }
 
     /** Returns a part of the error message, or empty if the command must take effect. */
@@ -356,7 +352,7 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         private void sendWithNewRoute(int queueId, List<String> bodies) {
-            try (ArgosyClient fresh = newClient().build();
+            try (ArgosyClient fresh = cluster.newClient();
                     Producer sender = fresh.producer().build()) {
                 for (String body : bodies) {
                     Message message = Message.builder(name, body.getBytes(UTF_8))

@@ -15,15 +15,9 @@ class OperatorMatrixQuickIT {
     @Test
     void commandsTakeEffectOnPullConsumersOrAreRejected(TestCluster cluster) throws Exception {
         try (OperatorMatrix matrix = new OperatorMatrix(cluster, "matrix", "4.9.8")) {
-            assertThat(matrix.failures(
-                            EnumSet.of(
-                                    Command.SEEK,
-                                    Command.PAUSE,
-                                    Command.DLQ_MOVE,
-                                    Command.FROM_LATEST,
-                                    Command.RECREATE_TOPIC),
-                            EnumSet.of(Kind.ARGOSY_PULL)))
-                    .isEmpty();
+            var commands = EnumSet.of(
+                    Command.SEEK, Command.PAUSE, Command.DLQ_MOVE, Command.FROM_LATEST, Command.RECREATE_TOPIC);
+            assertThat(matrix.failures(commands, EnumSet.of(Kind.ARGOSY_PULL))).isEmpty();
         }
     }
 }

@@ -1,10 +1,10 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.wire.testing.LongRun;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 import org.apache.rocketmq.client.apis.producer.SendReceipt;
 import org.apache.rocketmq.client.apis.producer.Transaction;
 import org.apache.rocketmq.client.apis.producer.TransactionResolution;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +54,7 @@ class OrderAndDelayIT {
     private static final int SENT_AT_ONCE = 500;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
+    @AutoClose
     private static TestCluster cluster;
 
     private final Queue<String> problems = new ConcurrentLinkedQueue<>();
@@ -64,14 +65,7 @@ class OrderAndDelayIT {
         cluster.retryCli(TIMEOUT, "topic", "create", "steps", "--type", "fifo");
     }
 
-    @AfterAll
-    static void stopCluster() {
-        if (cluster != null) {
-            cluster.close();
-        }
-    }
-
-    /** What the consumers of one consumer group have done. */
+    /** Checks the deliveries to one consumer group. */
     private final class OrderChecker {
 
         private final String name;
@@ -82,11 +76,10 @@ class OrderAndDelayIT {
             this.name = name;
         }
 
-        /** A message may come again: its acknowledgement was lost, or its producer did not hear that it was stored. */
+        /** Duplicates are allowed, because an acknowledgement or a send response may have been lost. */
         void onMessage(MessageView view) {
             String group = view.getMessageGroup().orElseThrow();
-            int number = Integer.parseInt(
-                    StandardCharsets.UTF_8.decode(view.getBody()).toString());
+            int number = Integer.parseInt(bodyOf(view));
             if (!inFlight.add(group)) {
                 problems.add(name + ": two work on " + group + " at once");
             }
@@ -106,7 +99,7 @@ class OrderAndDelayIT {
 
     @Test
     void messageGroupsStayInOrderAcrossFailovers() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         OrderChecker simple = new OrderChecker("simple");
         OrderChecker push = new OrderChecker("push");
         AtomicBoolean over = new AtomicBoolean();
@@ -150,17 +143,17 @@ class OrderAndDelayIT {
         }
     }
 
-    /** Each comes once and never early, but for those that were recalled. */
+    /** Each message that was not recalled is delivered once, and never early. */
     @Test
     void delayedMessagesArriveOnTimeAcrossFailovers() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         Map<String, Instant> due = new ConcurrentHashMap<>();
         Map<String, Long> lateMillis = new ConcurrentHashMap<>();
         Random random = new Random(7);
         Set<String> recalled = ConcurrentHashMap.newKeySet();
         try (Producer producer = client.producer("reminders");
                 PushConsumer consumer = client.pushConsumer("remind", "reminders", view -> {
-                    String body = StandardCharsets.UTF_8.decode(view.getBody()).toString();
+                    String body = bodyOf(view);
                     Instant time = due.get(body);
                     long late = Duration.between(time, Instant.now()).toMillis();
                     if (recalled.contains(body) || lateMillis.put(body, late) != null) {
@@ -210,18 +203,15 @@ class OrderAndDelayIT {
         assertThat(lateMillis.values()).allMatch(millis -> millis >= 0);
     }
 
-    /** Some producers commit, some roll back, some say nothing and are asked; the leader dies meanwhile. */
+    /** Transactions are committed, rolled back or left to the status check, while the leader is killed. */
     @Test
     void transactionsAreCommittedOnceOrNever() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         Set<String> expected = ConcurrentHashMap.newKeySet();
         List<String> received = new ArrayList<>();
         try (Producer producer = client.transactionProducer(
                         "payments",
-                        view -> StandardCharsets.UTF_8
-                                        .decode(view.getBody())
-                                        .toString()
-                                        .endsWith("3")
+                        view -> bodyOf(view).endsWith("3")
                                 ? TransactionResolution.COMMIT
                                 : TransactionResolution.ROLLBACK);
                 SimpleConsumer consumer = client.simpleConsumer("ledger", "payments", Duration.ofSeconds(1))) {
@@ -241,7 +231,7 @@ class OrderAndDelayIT {
             cluster.killAndRestartLeader();
             await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(30))) {
-                    received.add(StandardCharsets.UTF_8.decode(view.getBody()).toString());
+                    received.add(bodyOf(view));
                     consumer.ack(view);
                 }
                 return received.size() >= expected.size() && cluster.openTransactions() == 0;
@@ -275,7 +265,7 @@ class OrderAndDelayIT {
         }
     }
 
-    /** Now and then it forgets the rest of an answer: that comes again, in order. */
+    /** Occasionally drops the rest of a response, which must then be redelivered in order. */
     private static Void consume(RocketMqClientFactory client, OrderChecker work, Random random, AtomicBoolean over)
             throws Exception {
         try (SimpleConsumer consumer = client.simpleConsumer("simple", "steps", Duration.ofSeconds(2))) {
@@ -289,7 +279,7 @@ class OrderAndDelayIT {
                         consumer.ack(view);
                     }
                 } catch (ClientException | RuntimeException e) {
-                    // The leader died: what was not acknowledged comes again.
+                    // The leader was killed. Unacknowledged messages are redelivered.
                 }
             }
         }

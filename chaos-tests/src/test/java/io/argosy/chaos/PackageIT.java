@@ -29,14 +29,10 @@ class PackageIT {
         Host.assumeLinux("scripts/package.sh, which uses GNU tools");
         RunDirectoryCleaner.delete(DIRECTORY);
         Files.createDirectories(DIRECTORY);
-        ProcessResult laidOut = run(
-                Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1"),
-                Path.of(System.getProperty("argosy.home"), "scripts", "package.sh")
-                        .toString(),
-                "--platforms",
-                "linux-arm64",
-                "--unpacked",
-                INSTALL_DIRECTORY.toString());
+        String script = TestCluster.home("scripts/package.sh").toString();
+        Map<String, String> environment = Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
+        ProcessResult laidOut =
+                run(environment, script, "--platforms", "linux-arm64", "--unpacked", INSTALL_DIRECTORY.toString());
         assertThat(laidOut.code()).as(laidOut.output()).isZero();
     }
 
@@ -126,20 +122,12 @@ class PackageIT {
 
     @Test
     void packageIncludesTheChaosCommand() throws Exception {
-        ProcessResult help =
-                run(Map.of(), INSTALL_DIRECTORY.resolve("bin/argosy").toString(), "chaos", "run", "--help");
-
-        assertThat(help.code()).as(help.output()).isZero();
-        assertThat(help.output()).startsWith("Usage: argosy chaos run [--scenario S]");
+        assertThat(runArgosy("chaos", "run", "--help")).startsWith("Usage: argosy chaos run [--scenario S]");
     }
 
     @Test
     void packageRunsASimulatorSeed() throws Exception {
-        ProcessResult seed = run(
-                Map.of(), INSTALL_DIRECTORY.resolve("bin/argosy").toString(), "sim", "--seed", "42", "--seconds", "1");
-
-        assertThat(seed.code()).as(seed.output()).isZero();
-        assertThat(seed.output()).contains("trace hash", "seed 42 passes");
+        assertThat(runArgosy("sim", "--seed", "42", "--seconds", "1")).contains("trace hash", "seed 42 passes");
     }
 
     @Test
@@ -152,6 +140,13 @@ class PackageIT {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).toList();
         }
+    }
+
+    private static String runArgosy(String... arguments) throws Exception {
+        Stream<String> command = Stream.concat(Stream.of(INSTALL_DIRECTORY + "/bin/argosy"), Stream.of(arguments));
+        ProcessResult result = run(Map.of(), command.toArray(String[]::new));
+        assertThat(result.code()).as(result.output()).isZero();
+        return result.output();
     }
 
     private record ProcessResult(int code, String output) {}

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Python client, from {@code scripts/setup-tests.sh} or the interpreter {@code -Dargosy.python}. */
 final class PythonClient {
 
-    private static final Path PACKAGES =
-            Path.of(TestCluster.requiredProperty("argosy.home"), "target/tools/python-client");
+    private static final Path PACKAGES = TestCluster.home("target/tools/python-client");
 
     private final Path directory;
     private final String python;
@@ -26,7 +25,7 @@ final class PythonClient {
 
     /** Skips the test, visibly, where it is not installed. */
     static PythonClient find() throws IOException {
-        Path directory = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work"), "python-client"));
+        Path directory = Files.createDirectories(TestCluster.work("python-client"));
         String given = System.getProperty("argosy.python", "");
         if (!given.isEmpty()) {
             return new PythonClient(directory, given);
@@ -40,9 +39,15 @@ final class PythonClient {
     /** Runs a script to its end and returns what it printed. */
     String run(int secondsMax, String script, String... arguments) throws IOException, InterruptedException {
         List<String> command = command(script, arguments);
-        boolean done = succeedsInTime(secondsMax, command);
+        Process process = builder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(outputFile().toFile())
+                .start();
+        if (!process.waitFor(secondsMax, TimeUnit.SECONDS)) {
+            process.destroyForcibly().waitFor();
+        }
         String printed = Files.readString(outputFile());
-        assertThat(done).as("%s%n%s", command, printed).isTrue();
+        assertThat(process.exitValue()).as("%s%n%s", command, printed).isZero();
         return printed;
     }
 
@@ -54,7 +59,7 @@ final class PythonClient {
     }
 
     private List<String> command(String script, String... arguments) {
-        Path scripts = Path.of(TestCluster.requiredProperty("argosy.home"), "chaos-tests/src/test/python");
+        Path scripts = TestCluster.home("chaos-tests/src/test/python");
         List<String> command =
                 new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
         command.addAll(List.of(arguments));
@@ -71,23 +76,5 @@ final class PythonClient {
 
     private Path outputFile() {
         return directory.resolve("out.log");
-    }
-
-    /** Whether the command is there and ends well in that time. */
-    private boolean succeedsInTime(int secondsMax, List<String> command) throws InterruptedException {
-        Process process;
-        try {
-            process = builder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(outputFile().toFile())
-                    .start();
-        } catch (IOException notInstalled) {
-            return false;
-        }
-        if (!process.waitFor(secondsMax, TimeUnit.SECONDS)) {
-            process.destroyForcibly().waitFor();
-            return false;
-        }
-        return process.exitValue() == 0;
     }
 }

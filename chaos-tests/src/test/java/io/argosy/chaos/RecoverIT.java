@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A group that lost two of its three replicas goes on with the third, by force, and never mixes with the lost ones. */
+/** A broker group that lost two of three replicas is recovered by force, and the lost replicas are fenced. */
 @LongRun
 class RecoverIT {
 
@@ -60,19 +60,13 @@ class RecoverIT {
         cluster.restartWithoutWaiting(3);
         await().untilAsserted(() -> assertThat(cluster.log(2) + cluster.log(3)).contains("recovery epoch 1"));
         acknowledged.addAll(send(150, 200));
-        assertThat(storedMessages()).isEqualTo(acknowledged);
+        assertThat(cluster.storedBodies(1, TOPIC)).isEqualTo(acknowledged);
     }
 
     private ProcessCluster.ScriptResult recover(String... more) {
-        List<String> command = new ArrayList<>(List.of(
-                "raft",
-                "recover",
-                "--data",
-                cluster.replicaDirectory(1).toString(),
-                "--dead",
-                "2=127.0.0.1:" + (cluster.replicaPort(2) + 1),
-                "--dead",
-                "3=127.0.0.1:" + (cluster.replicaPort(3) + 1)));
+        String data = cluster.replicaDirectory(1).toString();
+        List<String> command = new ArrayList<>(List.of("raft", "recover", "--data", data));
+        command.addAll(List.of("--dead", "2=" + cluster.peerAddress(2), "--dead", "3=" + cluster.peerAddress(3)));
         command.addAll(List.of(more));
         return cluster.cliResult(command.toArray(String[]::new));
     }
@@ -80,7 +74,7 @@ class RecoverIT {
     private List<String> send(int from, int to) {
         List<String> ids = new ArrayList<>();
         // Through the name server: it must not believe the replicas of the older epoch.
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
             for (int i = from; i < to; i++) {
                 producer.send(Message.builder(TOPIC, ("m" + i).getBytes(StandardCharsets.UTF_8))
@@ -90,11 +84,5 @@ class RecoverIT {
             }
         }
         return ids;
-    }
-
-    private List<String> storedMessages() {
-        try (RawGrpcClient reader = new RawGrpcClient(cluster.replicaAddress(1), "recover-reader")) {
-            return reader.readBodies(TOPIC, 0);
-        }
     }
 }

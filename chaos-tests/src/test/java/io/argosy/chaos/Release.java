@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 
-/** Brokers of earlier releases that work beside those of today. */
+/** Earlier releases whose brokers can run beside current brokers. */
 enum Release {
     /** With users, quotas and an audit, and the cluster secret as it was first used. */
     LEVEL_7("release-7"),
@@ -26,7 +26,7 @@ enum Release {
 
     /** Returns a jar with their classes, for {@code CHAOS_RELEASE}. */
     Path unpack() throws IOException {
-        Path work = Files.createDirectories(Path.of(TestCluster.requiredProperty("argosy.work")));
+        Path work = Files.createDirectories(TestCluster.work());
         Path jar = Files.createTempFile(work, directory, ".jar");
         try (InputStream packed = Objects.requireNonNull(
                 Release.class.getResourceAsStream("/" + directory + "/broker.jar.gz"), directory + " is missing")) {

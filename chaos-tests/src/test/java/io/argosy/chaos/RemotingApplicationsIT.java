@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RemotingClientProcess.SPRING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -17,10 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/**
- * The Spring starter, the tools of operators, and what else applications do with classic clients, also while replicas
- * are killed.
- */
+/** Tests the Spring starter, the admin tools and further features of remoting clients while replicas are killed. */
 @ExtendWith(SharedCluster.class)
 @LongRun
 class RemotingApplicationsIT {
@@ -35,14 +32,8 @@ class RemotingApplicationsIT {
     private static final String ORDERS = "spring-orders";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private static int leader(TestCluster cluster) {
-        return await().atMost(TIMEOUT)
-                .until(cluster::leader, OptionalInt::isPresent)
-                .getAsInt();
-    }
-
     private static Set<String> outputFields(List<Line> lines, int at) {
-        return lines.stream().map(line -> line.fields().get(at)).collect(Collectors.toSet());
+        return lines.stream().map(line -> line.field(at)).collect(Collectors.toSet());
     }
 
     private static void awaitMoreOutput(RemotingClientProcess client, String... first) {
@@ -53,10 +44,8 @@ class RemotingApplicationsIT {
     @Test
     void springListenersShareATopicRetryFailuresAndLoseNothing(TestCluster cluster) {
         cluster.runCli("topic", "create", ORDERS, "--queues", "4");
-        try (RemotingClientProcess one =
-                        RemotingClientProcess.start(RemotingClientProcess.SPRING, cluster.endpoints());
-                RemotingClientProcess two =
-                        RemotingClientProcess.start(RemotingClientProcess.SPRING, cluster.endpoints())) {
+        try (RemotingClientProcess one = cluster.remotingClient(SPRING);
+                RemotingClientProcess two = cluster.remotingClient(SPRING)) {
             Set<String> sent = new HashSet<>();
             await().atMost(TIMEOUT).untilAsserted(() -> {
                 String round = "round " + sent.size();
@@ -73,11 +62,10 @@ class RemotingApplicationsIT {
 
             two.kill();
             send(one, "without the second", sent);
-            int leader = leader(cluster);
+            int leader = cluster.awaitLeader();
             cluster.kill(leader);
             send(one, "without the leader", sent);
-            try (RemotingClientProcess again =
-                    RemotingClientProcess.start(RemotingClientProcess.SPRING, cluster.endpoints())) {
+            try (RemotingClientProcess again = cluster.remotingClient(SPRING)) {
                 cluster.restart(leader);
                 send(again, "with all", sent);
 
@@ -104,7 +92,7 @@ class RemotingApplicationsIT {
     private static Set<String> queues(RemotingClientProcess spring, String round) {
         return outputFields(
                 spring.lines("got").stream()
-                        .filter(line -> line.fields().get(1).startsWith(round + '/'))
+                        .filter(line -> line.field(1).startsWith(round + '/'))
                         .toList(),
                 3);
     }
@@ -112,11 +100,11 @@ class RemotingApplicationsIT {
     @Test
     void springRequestReplyWorksAcrossReplicasAndFailover(TestCluster cluster) {
         cluster.runCli("topic", "create", "spring-questions", "--queues", "2");
-        int leader = leader(cluster);
-        try (RemotingClientProcess answering = RemotingClientProcess.start(
-                        RemotingClientProcess.SPRING, cluster.replicaAddress(leader % 3 + 1), "answers=true");
-                RemotingClientProcess asking = RemotingClientProcess.start(
-                        RemotingClientProcess.SPRING, cluster.replicaAddress((leader + 1) % 3 + 1))) {
+        int leader = cluster.awaitLeader();
+        try (RemotingClientProcess answering =
+                        RemotingClientProcess.start(SPRING, cluster.replicaAddress(leader % 3 + 1), "answers=true");
+                RemotingClientProcess asking =
+                        RemotingClientProcess.start(SPRING, cluster.replicaAddress((leader + 1) % 3 + 1))) {
             awaitAnswersInARow(asking);
 
             cluster.kill(leader);
@@ -127,7 +115,7 @@ class RemotingApplicationsIT {
         }
     }
 
-    /** A question may time out, while consumers find their queues; no answer is that to another one. */
+    /** A request may time out during a rebalance, but must never get another request's reply. */
     private static void awaitAnswersInARow(RemotingClientProcess asking) {
         AtomicInteger row = new AtomicInteger();
         await().atMost(TIMEOUT).until(() -> {
@@ -147,24 +135,19 @@ class RemotingApplicationsIT {
     void deadLetteringAndTransactionChecksSurviveALeaderKill(TestCluster cluster) {
         cluster.runCli("topic", "create", "kill-poison");
         cluster.runCli("topic", "create", "kill-questions");
-        try (RemotingClientProcess sender =
-                        RemotingClientProcess.start(VERSION_4, cluster.endpoints(), POLL_OPTION, PAUSE_OPTION);
-                RemotingClientProcess old =
-                        RemotingClientProcess.start(VERSION_4, cluster.endpoints(), POLL_OPTION, "attempts=1");
-                RemotingClientProcess young =
-                        RemotingClientProcess.start(VERSION_5, cluster.endpoints(), POLL_OPTION, "attempts=1")) {
+        try (RemotingClientProcess sender = cluster.remotingClient(VERSION_4, POLL_OPTION, PAUSE_OPTION);
+                RemotingClientProcess old = cluster.remotingClient(VERSION_4, POLL_OPTION, "attempts=1");
+                RemotingClientProcess young = cluster.remotingClient(VERSION_5, POLL_OPTION, "attempts=1")) {
             old.request("consuming", "consume", "kill-poison", "kill-poison");
             young.request("consuming", "consume", "kill-poison", "kill-poison");
             young.request("consuming", "consume", "kill-questions", "kill-questions");
             List<String> first = sender.request("sent", "send", "p", "kill-poison", "tag", "order-7", "find me");
             sender.request("loading", "load", "poison", "p", "kill-poison");
             sender.request("loading", "load", "request", "p", "kill-questions");
-            // First attempts, retries and burials are under way.
+            // First deliveries, retries and dead-lettering are all in progress.
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.cliResult("dlq", "show", "kill-poison")
-                            .output()
-                            .contains("poison-"));
-            int leader = leader(cluster);
+                    .until(() -> cluster.cliOutput("dlq", "show", "kill-poison").contains("poison-"));
+            int leader = cluster.awaitLeader();
 
             cluster.kill(leader);
 
@@ -186,27 +169,24 @@ class RemotingApplicationsIT {
         }
     }
 
-    /** With routes every 30 s, as clients come. */
+    /** The clients refresh their routes at the default interval of 30 s. */
     @Test
     void sendingBroadcastingFilteringAndDelayedDeliverySurviveAFollowerKill(TestCluster cluster) {
         String topic = "classic-all";
         cluster.runCli("topic", "create", topic, "--queues", "2");
-        try (RemotingClientProcess sender =
-                        RemotingClientProcess.start(VERSION_5, cluster.endpoints(), PAUSE_OPTION, "tls=true");
-                RemotingClientProcess one =
-                        RemotingClientProcess.start(VERSION_4, cluster.endpoints(), "broadcast=true");
-                RemotingClientProcess two =
-                        RemotingClientProcess.start(VERSION_5, cluster.endpoints(), "broadcast=true")) {
+        try (RemotingClientProcess sender = cluster.remotingClient(VERSION_5, PAUSE_OPTION, "tls=true");
+                RemotingClientProcess one = cluster.remotingClient(VERSION_4, "broadcast=true");
+                RemotingClientProcess two = cluster.remotingClient(VERSION_5, "broadcast=true")) {
             one.request("consuming", "consume", topic, topic);
             two.request("consuming", "consume", topic, topic);
             sender.request("consuming", "consume", "classic-sql", topic, "sql:size > 5");
-            // Broadcast consumers know of no place, and begin at the end.
+            // Broadcast consumers have no stored offset, and start at the end.
             sender.request("loading", "load", "plain", "p", topic);
             for (RemotingClientProcess process : List.of(one, two)) {
                 await().atMost(TIMEOUT)
                         .until(() -> outputFields(process.lines("got"), 4).size() == 2);
             }
-            int follower = leader(cluster) % 3 + 1;
+            int follower = cluster.awaitLeader() % 3 + 1;
 
             cluster.kill(follower);
             awaitMoreOutput(sender, "acked");
@@ -231,17 +211,15 @@ class RemotingApplicationsIT {
         }
     }
 
-    /** These commands ask what the pages of the dashboard ask. */
+    /** These commands send the same requests as the RocketMQ dashboard. */
     @Test
     void adminToolsNeedAnAccessKeyToSeeBrokersClientsAndOffsets(TestCluster cluster) throws IOException {
         String topic = "classic-seen";
-        String secret = cluster.cliJson("user", "create", "classic-operator", "--superuser")
-                .get("secret")
-                .asText();
+        String secret = cluster.createUser("classic-operator", "--superuser");
         Tool mqadmin =
                 words -> RemotingClientProcess.mqadmin(cluster.replicaAddress(1), "classic-operator", secret, words);
         cluster.runCli("topic", "create", topic, "--queues", "1");
-        try (RemotingClientProcess client = RemotingClientProcess.start(VERSION_4, cluster.endpoints())) {
+        try (RemotingClientProcess client = cluster.remotingClient(VERSION_4)) {
             client.request("sent", "send", "classic-senders", topic, "paid", "k", "one");
             client.request("consuming", "consume", topic, topic, "paid");
             client.await("got");

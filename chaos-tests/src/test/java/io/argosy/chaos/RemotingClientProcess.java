@@ -23,15 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/**
- * An application with an unchanged {@code rocketmq-client} of one version, in a process of its own;
- * {@code ClassicProgram} is it.
- */
+/** A process that runs {@code ClassicProgram} with one version of the unmodified {@code rocketmq-client}. */
 final class RemotingClientProcess implements AutoCloseable {
 
-    /**
-     * As a version: {@code SpringProgram} with the starter 2.3.1, whose libraries are fetched when it is first started.
-     */
+    /** As a version: {@code SpringProgram} with the starter 2.3.1, whose libraries are fetched on first use. */
     static final String SPRING = "spring";
 
     /** As a version: {@code FlinkSinkProgram} with the libraries of 5.3.3. */
@@ -45,10 +40,14 @@ final class RemotingClientProcess implements AutoCloseable {
     private final LinkedBlockingDeque<List<String>> responses = new LinkedBlockingDeque<>();
     private final Queue<Line> allLines = new ConcurrentLinkedQueue<>();
 
-    /** What it said, and when this process heard that. */
-    record Line(List<String> fields, long nanos) {}
+    /** An output line and the time at which it was read. */
+    record Line(List<String> fields, long nanos) {
+        String field(int index) {
+            return fields.get(index);
+        }
+    }
 
-    /** Where the program is that was compiled with the library of a version. */
+    /** The directories of the compiled programs. */
     private static final Map<String, Path> CLASSES_BY_VERSION = new ConcurrentHashMap<>();
 
     private RemotingClientProcess(String description, Process process) {
@@ -86,13 +85,9 @@ final class RemotingClientProcess implements AutoCloseable {
         }
     }
 
-    /**
-     * What {@code mqadmin} of 4.9.8 printed.
-     *
-     * @param accessKey of an operator; the tool reads it from its configuration
-     */
+    /** Runs {@code mqadmin} 4.9.8 with an operator's credentials, and returns its output. */
     static String mqadmin(String servers, String accessKey, String secretKey, String... arguments) {
-        Path home = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("mqadmin");
+        Path home = TestCluster.work("mqadmin");
         List<String> command = javaCommand(
                 "-Drocketmq.home.dir=" + home,
                 "-Duser.home=" + home,
@@ -101,15 +96,20 @@ final class RemotingClientProcess implements AutoCloseable {
                 "org.apache.rocketmq.tools.command.MQAdminStartup");
         command.addAll(List.of(arguments));
         command.addAll(List.of("-n", servers));
+        configureMqadmin(home, accessKey, secretKey);
+        return run(command);
+    }
+
+    /** @param secretKey a YAML scalar */
+    static void configureMqadmin(Path home, String accessKey, String secretKey) {
         try {
-            Files.createDirectories(home.resolve("conf"));
-            Files.writeString(home.resolve("conf/logback_tools.xml"), "<configuration/>");
+            Path conf = Files.createDirectories(home.resolve("conf"));
+            Files.writeString(conf.resolve("logback_tools.xml"), "<configuration/>");
             Files.writeString(
-                    home.resolve("conf/tools.yml"), "accessKey: " + accessKey + "\nsecretKey: " + secretKey + "\n");
+                    conf.resolve("tools.yml"), "accessKey: " + accessKey + "\nsecretKey: " + secretKey + "\n");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return run(command);
     }
 
     private static List<String> javaCommand(String... arguments) {
@@ -123,7 +123,7 @@ final class RemotingClientProcess implements AutoCloseable {
         return command;
     }
 
-    /** What the program printed until its end. */
+    /** Runs a program to its end and returns its output. */
     private static String run(List<String> command) {
         try {
             Process process =
@@ -141,13 +141,12 @@ final class RemotingClientProcess implements AutoCloseable {
     }
 
     static Path libraries(String version) {
-        return Path.of(TestCluster.requiredProperty("argosy.home"))
-                .resolve("chaos-tests/target/classic-clients")
+        return TestCluster.home("chaos-tests/target/classic-clients")
                 .resolve(version.equals(FLINK_SINK) ? "5.3.3" : version);
     }
 
     private static Path sources() {
-        return Path.of(TestCluster.requiredProperty("argosy.home")).resolve("chaos-tests/src/test/resources/classic");
+        return TestCluster.home("chaos-tests/src/test/resources/classic");
     }
 
     private static String mainClass(String version) {
@@ -159,44 +158,38 @@ final class RemotingClientProcess implements AutoCloseable {
     }
 
     private static void fetchSpring() {
-        String output = run(List.of(
-                "mvn",
-                "-B",
-                "-f",
-                sources().resolve("spring/pom.xml").toString(),
-                "dependency:copy-dependencies",
-                "-DoutputDirectory=" + libraries(SPRING)));
+        String pom = sources().resolve("spring/pom.xml").toString();
+        String target = "-DoutputDirectory=" + libraries(SPRING);
+        String output = run(List.of("mvn", "-B", "-f", pom, "dependency:copy-dependencies", target));
         if (!output.contains("BUILD SUCCESS")) {
             throw new AssertionError("the Spring starter cannot be fetched:\n" + output);
         }
     }
 
     private static Path compile(String name, String version) {
-        Path classes = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("classic-program-" + version);
+        Path classes = TestCluster.work("classic-program-" + version);
         Path source = sources().resolve(name + ".java");
         if (version.equals(SPRING)) {
             fetchSpring();
         }
         try (Stream<Path> jars = Files.list(libraries(version))) {
             Files.createDirectories(classes);
-            ByteArrayOutputStream problems = new ByteArrayOutputStream();
-            int code = ToolProvider.getSystemJavaCompiler()
-                    .run(
-                            null,
-                            problems,
-                            problems,
-                            "-proc:none",
-                            "-cp",
-                            jars.map(Path::toString).collect(Collectors.joining(":")),
-                            "-d",
-                            classes.toString(),
-                            source.toString());
-            if (code != 0) {
-                throw new AssertionError("with client " + version + ":\n" + problems.toString(StandardCharsets.UTF_8));
-            }
+            String classPath = jars.map(Path::toString).collect(Collectors.joining(":"));
+            compile(List.of(source), classPath, classes);
             return classes;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    static void compile(List<Path> sources, String classPath, Path classes) {
+        Stream<String> options =
+                Stream.of("-proc:none", "-encoding", "UTF-8", "-cp", classPath, "-d", classes.toString());
+        String[] arguments =
+                Stream.concat(options, sources.stream().map(Path::toString)).toArray(String[]::new);
+        ByteArrayOutputStream problems = new ByteArrayOutputStream();
+        if (ToolProvider.getSystemJavaCompiler().run(null, problems, problems, arguments) != 0) {
+            throw new AssertionError("cannot compile " + classes + ":\n" + problems.toString(StandardCharsets.UTF_8));
         }
     }
 
@@ -252,7 +245,7 @@ final class RemotingClientProcess implements AutoCloseable {
         }
     }
 
-    /** All that it has said, with these words first. */
+    /** Returns all output lines that start with these fields. */
     List<Line> lines(String... first) {
         List<String> begin = List.of(first);
         return allLines.stream()
@@ -263,7 +256,7 @@ final class RemotingClientProcess implements AutoCloseable {
 
     /** Returns the bodies of all messages that the consumer group has received in this process. */
     List<String> bodies(String group) {
-        return lines("got", group).stream().map(line -> line.fields().get(2)).toList();
+        return lines("got", group).stream().map(line -> line.field(2)).toList();
     }
 
     /**
@@ -273,11 +266,7 @@ final class RemotingClientProcess implements AutoCloseable {
     synchronized List<String> request(String response, String... words) {
         sendCommand(words);
         List<List<String>> others = new ArrayList<>();
-        List<String> line = await(
-                responses ->
-                        responses.get(0).equals(response) || responses.get(0).equals("failed"),
-                response,
-                others);
+        List<String> line = await(fields -> List.of(response, "failed").contains(fields.get(0)), response, others);
         for (int i = others.size() - 1; i >= 0; i--) {
             responses.addFirst(others.get(i));
         }
@@ -287,7 +276,6 @@ final class RemotingClientProcess implements AutoCloseable {
         return line;
     }
 
-    /** As a machine that loses its power. */
     void kill() {
         process.destroyForcibly();
         process.onExit().join();

@@ -50,8 +50,8 @@ class RemotingClientsIT {
     @BeforeAll
     static void startClients(TestCluster shared) {
         cluster = shared;
-        v4 = RemotingClientProcess.start(VERSION_4, cluster.endpoints());
-        v5 = RemotingClientProcess.start(VERSION_5, cluster.endpoints());
+        v4 = cluster.remotingClient(VERSION_4);
+        v5 = cluster.remotingClient(VERSION_5);
         v4AtReplicaWithOneRetry = RemotingClientProcess.start(VERSION_4, cluster.replicaAddress(1), "attempts=1");
         v5AtReplicaWithTls = RemotingClientProcess.start(VERSION_5, cluster.replicaAddress(2), "tls=true");
     }
@@ -85,7 +85,7 @@ class RemotingClientsIT {
                 .contains("from 4", "from 5", "two", "from argosy");
     }
 
-    /** Also that of the group with the longest name. */
+    /** Uses a consumer group name of the maximum length. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void failedMessageIsRedeliveredAndThenDeadLettered() {
@@ -97,10 +97,10 @@ class RemotingClientsIT {
         assertThat(awaitDelivery(client, group, 0)).contains("times=0");
         assertThat(awaitDelivery(client, group, 1)).contains("times=1", "topic=classic-fails");
         await().untilAsserted(() ->
-                assertThat(cluster.cliResult("dlq", "show", group).output()).contains("number 2", "poison"));
+                assertThat(cluster.cliOutput("dlq", "show", group)).contains("number 2", "poison"));
     }
 
-    /** As a group moves to official clients: these have the topic, and one classic consumer reads what failed before. */
+    /** During a migration, gRPC consumers read the topic while one remoting consumer reads the remaining retries. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void retryOnlyConsumerDoesNotBlockGrpcConsumersOfTheTopic() {
@@ -130,7 +130,7 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void queuesAreRebalancedWhenAConsumerIsKilled() {
         cluster.runCli("topic", "create", "classic-shared", "--queues", "4");
-        try (RemotingClientProcess killed = RemotingClientProcess.start(VERSION_5, cluster.endpoints())) {
+        try (RemotingClientProcess killed = cluster.remotingClient(VERSION_5)) {
             v4.request("consuming", "consume", "classic-shared", "classic-shared");
             killed.request("consuming", "consume", "classic-shared", "classic-shared");
             await().until(() -> {
@@ -153,7 +153,7 @@ class RemotingClientsIT {
 
     private static long consumedQueueCount(RemotingClientProcess consumer, String body) {
         return consumer.lines("got", "classic-shared", body).stream()
-                .map(line -> line.fields().get(4))
+                .map(line -> line.field(4))
                 .distinct()
                 .count();
     }
@@ -162,7 +162,7 @@ class RemotingClientsIT {
     @Execution(ExecutionMode.CONCURRENT)
     void killedProducersTransactionIsResolvedByAnotherGroupMember() {
         cluster.runCli("topic", "create", "classic-tx");
-        try (RemotingClientProcess first = RemotingClientProcess.start(VERSION_4, cluster.endpoints())) {
+        try (RemotingClientProcess first = cluster.remotingClient(VERSION_4)) {
             v4.request("consuming", "consume", "classic-tx", "classic-tx");
             first.request("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
             assertThat(awaitDelivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
@@ -183,8 +183,7 @@ class RemotingClientsIT {
         String topic = "classic-flink";
         cluster.runCli("topic", "create", topic, "--queues", "2");
         v4.request("consuming", "consume", topic, topic);
-        try (RemotingClientProcess sink =
-                RemotingClientProcess.start(RemotingClientProcess.FLINK_SINK, cluster.endpoints())) {
+        try (RemotingClientProcess sink = cluster.remotingClient(RemotingClientProcess.FLINK_SINK)) {
             sink.request("done", "write", topic, "first");
             sink.request("done", "write", topic, "second");
             // The check of this later message shows that the broker could have checked the records.
@@ -237,7 +236,7 @@ class RemotingClientsIT {
     void messageIsIdenticalForEveryProducerAndConsumerProtocolEvenInAMixedGroup() throws Exception {
         String topic = "classic-pairs";
         cluster.runCli("topic", "create", topic, "--queues", "1");
-        RocketMqClientFactory official = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory official = cluster.grpcClient();
         try (Producer producer = official.producer(topic)) {
             v4.request("consuming", "consume", topic, topic);
             sendWithAllFields(v5, topic);

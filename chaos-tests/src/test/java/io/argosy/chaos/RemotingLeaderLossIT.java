@@ -38,10 +38,10 @@ class RemotingLeaderLossIT {
 
     @Test
     void nothingIsLostOrOutOfOrderOrCommittedTwice(TestCluster cluster) {
-        try (RemotingClientProcess sender = RemotingClientProcess.start("4.9.8", cluster.endpoints(), SETTINGS);
-                RemotingClientProcess decider = RemotingClientProcess.start("5.3.3", cluster.endpoints(), SETTINGS);
-                RemotingClientProcess reader = RemotingClientProcess.start("4.9.8", cluster.endpoints(), SETTINGS);
-                RemotingClientProcess puller = RemotingClientProcess.start("5.3.3", cluster.endpoints(), SETTINGS)) {
+        try (RemotingClientProcess sender = cluster.remotingClient("4.9.8", SETTINGS);
+                RemotingClientProcess decider = cluster.remotingClient("5.3.3", SETTINGS);
+                RemotingClientProcess reader = cluster.remotingClient("4.9.8", SETTINGS);
+                RemotingClientProcess puller = cluster.remotingClient("5.3.3", SETTINGS)) {
             reader.request("consuming", "consume", "loss-push", NORMAL_TOPIC);
             reader.request("consuming", "orderly", "loss-orderly", ORDERED_TOPIC);
             reader.request("consuming", "consume", "loss-tx", TRANSACTION_TOPIC);
@@ -53,9 +53,7 @@ class RemotingLeaderLossIT {
                 awaitMoreAcks(sender, NORMAL_TOPIC);
                 awaitMoreAcks(sender, ORDERED_TOPIC);
                 awaitMoreAcks(decider, TRANSACTION_TOPIC);
-                int leader = await().atMost(TIMEOUT)
-                        .until(cluster::leader, found -> found.isPresent())
-                        .getAsInt();
+                int leader = cluster.awaitLeader();
                 cluster.kill(leader);
                 awaitMoreAcks(sender, NORMAL_TOPIC);
                 awaitMoreAcks(sender, ORDERED_TOPIC);
@@ -91,9 +89,7 @@ class RemotingLeaderLossIT {
     }
 
     private static Set<String> ackedBodies(RemotingClientProcess sender, String topic) {
-        return sender.lines("acked", topic).stream()
-                .map(line -> line.fields().get(2))
-                .collect(Collectors.toSet());
+        return sender.lines("acked", topic).stream().map(line -> line.field(2)).collect(Collectors.toSet());
     }
 
     private static void awaitAllReceived(RemotingClientProcess reader, String group, Set<String> bodies) {
@@ -104,12 +100,12 @@ class RemotingLeaderLossIT {
         });
     }
 
-    /** Where each message was: what comes twice from one place was stored once. */
+    /** Two deliveries from the same position are a redelivery, not a duplicate in the log. */
     private static Map<String, Set<Position>> positionsByBody(List<Line> got) {
         Map<String, Set<Position>> places = new HashMap<>();
         for (Line line : got) {
-            places.computeIfAbsent(line.fields().get(2), first -> new HashSet<>())
-                    .add(new Position(line.fields().get(4), line.fields().get(5)));
+            places.computeIfAbsent(line.field(2), first -> new HashSet<>())
+                    .add(new Position(line.field(4), line.field(5)));
         }
         return places;
     }
@@ -120,7 +116,7 @@ class RemotingLeaderLossIT {
         Map<String, Integer> newest = new HashMap<>();
         Set<String> seen = new HashSet<>();
         for (Line line : got) {
-            String body = line.fields().get(2);
+            String body = line.field(2);
             String key = body.substring(0, body.indexOf('-'));
             int number = Integer.parseInt(body.substring(body.indexOf('-') + 1));
             if (seen.add(body) && number < newest.getOrDefault(key, -1)) {
@@ -149,7 +145,7 @@ class RemotingLeaderLossIT {
 
     private static long pauseOfAQueue(List<Line> got) {
         return got.stream()
-                .collect(Collectors.groupingBy(line -> line.fields().get(4), TreeMap::new, Collectors.toList()))
+                .collect(Collectors.groupingBy(line -> line.field(4), TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
                 .mapToLong(RemotingLeaderLossIT::longestPause)

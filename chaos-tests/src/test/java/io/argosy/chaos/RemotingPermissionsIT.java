@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,8 +22,8 @@ class RemotingPermissionsIT {
     @BeforeAll
     static void enableAccessControl(TestCluster shared) throws IOException {
         cluster = shared;
-        admin = createUser("classic-admin", "--superuser");
-        shopSecret = createUser("classic-shop");
+        admin = cluster.createUser("classic-admin", "--superuser");
+        shopSecret = cluster.createUser("classic-shop");
         cluster.runCli("acl", "grant", "classic-shop", "publish", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-first");
@@ -37,19 +36,13 @@ class RemotingPermissionsIT {
         cluster.runCli("cluster", "access", "off");
     }
 
-    private static String createUser(String user, String... more) throws IOException {
-        List<String> command = new ArrayList<>(List.of("user", "create", user));
-        command.addAll(List.of(more));
-        return cluster.cliJson(command.toArray(String[]::new)).get("secret").asText();
-    }
-
-    /** And the group without a right reads everything once it has it. */
+    /** The unauthorized group receives all messages once it gets the permission. */
     @Test
     void unauthorizedGroupDoesNotAffectOtherGroupsInTheSameProcess() {
         cluster.runCli("topic", "create", "rights", "--queues", "2");
-        try (RemotingClientProcess client = RemotingClientProcess.start(
-                        "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shopSecret);
-                RemotingClientProcess stranger = RemotingClientProcess.start("5.3.3", cluster.endpoints());
+        try (RemotingClientProcess client =
+                        cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopSecret);
+                RemotingClientProcess stranger = cluster.remotingClient("5.3.3");
                 RemotingClientProcess liar = RemotingClientProcess.start(
                         "5.3.3", cluster.replicaAddress(1), "accessKey=classic-shop", "secretKey=wrong")) {
             client.request("consuming", "consume", "rights-second", "rights");
@@ -89,15 +82,8 @@ class RemotingPermissionsIT {
     @Test
     @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
-        assertThat(RemotingClientProcess.mqadmin(
-                        cluster.endpoints(),
-                        "classic-shop",
-                        shopSecret,
-                        "updateTopic",
-                        "-c",
-                        "argosy",
-                        "-t",
-                        "not-granted"))
+        String[] forbidden = {"updateTopic", "-c", "argosy", "-t", "not-granted"};
+        assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-shop", shopSecret, forbidden))
                 .contains("permission");
         assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "2", "-w", "2"))
                 .contains("success");
@@ -108,8 +94,8 @@ class RemotingPermissionsIT {
                 .contains("success");
         assertThat(cluster.runCli("group", "describe", "rights-first")).contains("4 attempts");
 
-        try (RemotingClientProcess client = RemotingClientProcess.start(
-                "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shopSecret)) {
+        try (RemotingClientProcess client =
+                cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopSecret)) {
             client.request("consuming", "consume", "rights-first", "rights-tools");
             List<String> sent = client.request("sent", "send", "p", "rights-tools", "tag", "order-7", "find me");
             awaitReceived(client, "rights-first", 1);

@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,19 +10,19 @@ import io.argosy.client.Compression;
 import io.argosy.client.Message;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
@@ -62,7 +63,7 @@ class RocketMqJavaClientIT {
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent = send(client, "simple-tls", MESSAGES);
 
         assertThat(receive(client, "simple-tls-group", "simple-tls", sent.size()))
@@ -85,12 +86,12 @@ class RocketMqJavaClientIT {
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void pushConsumerReceivesEverything() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         Set<String> sent = send(client, "push", MESSAGES);
         Set<String> received = ConcurrentHashMap.newKeySet();
 
         PushConsumer consumer = client.pushConsumer("push-group", "push", view -> {
-            received.add(body(view));
+            received.add(bodyOf(view));
             return ConsumeResult.SUCCESS;
         });
         try {
@@ -102,58 +103,44 @@ class RocketMqJavaClientIT {
         }
     }
 
-    /** Closing waits for the poll that is under way, which ends with the next message, or after 20 s. */
-    private static void close(PushConsumer consumer, Callable<?> nextMessage) {
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(
-                () -> {
-                    try {
-                        consumer.close();
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                },
-                Background.THREADS);
+    /** Closing waits for the in-flight poll, which ends with the next message or after 20 s. */
+    private static void close(PushConsumer consumer, Callable<?> nextMessage) throws Exception {
+        FutureTask<Void> closed = new FutureTask<>(() -> {
+            consumer.close();
+            return null;
+        });
+        Background.THREADS.execute(closed);
         await().until(() -> {
             nextMessage.call();
             return closed.isDone();
         });
-        closed.join();
+        closed.get();
     }
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void argosyBatchesArriveAsSingleMessagesWithAnyCompression() throws Exception {
-        for (Compression how : Compression.values()) {
-            String topic = "batches-" + how;
-            sendAtomically(topic, how, MESSAGES);
+        for (Compression compression : Compression.values()) {
+            String topic = "batches-" + compression;
+            sendBatched(topic, compression, MESSAGES);
 
-            Map<String, MessageView> received = new ConcurrentHashMap<>();
-            try (SimpleConsumer consumer = TestCluster.grpcClient(cluster.endpoints(), true)
-                    .simpleConsumer("batches-group-" + how, topic, Duration.ofSeconds(2))) {
-                await().until(() -> {
-                    for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
-                        received.put(body(view), view);
-                        consumer.ack(view);
-                    }
-                    return received.size() >= MESSAGES;
-                });
-            }
+            Map<String, MessageView> received =
+                    receiveByBody(cluster.grpcClient(), "batches-group-" + compression, topic, MESSAGES);
             MessageView messageView = requireNonNull(received.get("again and again the same 42"));
             assertThat(messageView.getTag()).contains("even");
             assertThat(messageView.getKeys()).containsExactly("key-42");
             assertThat(messageView.getProperties()).containsEntry("number", "42");
-            assertThat(requireNonNull(received.get("again and again the same 43"))
-                            .getTag())
-                    .isEmpty();
+            MessageView untagged = requireNonNull(received.get("again and again the same 43"));
+            assertThat(untagged.getTag()).isEmpty();
         }
     }
 
     @Test
     @ResourceLock(LEADER_LOCK)
     void filtersApplyAcrossALeaderKill() throws Exception {
-        sendAtomically("filters", Compression.NONE, 2 * MESSAGES);
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        sendBatched("filters", Compression.NONE, 2 * MESSAGES);
+        RocketMqClientFactory client = cluster.grpcClient();
         Set<String> byCondition = ConcurrentHashMap.newKeySet();
         PushConsumer push = client.pushConsumer(
                 "filters-push",
@@ -174,7 +161,7 @@ class RocketMqJavaClientIT {
             await().until(() -> byCondition.size() >= MESSAGES / 2);
         } finally {
             close(push, () -> {
-                sendAtomically("filters", Compression.NONE, 2 * MESSAGES);
+                sendBatched("filters", Compression.NONE, 2 * MESSAGES);
                 return 0;
             });
         }
@@ -193,10 +180,10 @@ class RocketMqJavaClientIT {
         });
     }
 
-    private static void sendAtomically(String topic, Compression how, int count) {
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+    private static void sendBatched(String topic, Compression compression, int count) {
+        try (ArgosyClient client = cluster.newClient();
                 io.argosy.client.Producer producer = client.producer()
-                        .compression(how)
+                        .compression(compression)
                         .linger(Duration.ofMillis(20))
                         .build()) {
             for (int i = 0; i < count; i++) {
@@ -215,7 +202,7 @@ class RocketMqJavaClientIT {
     @Execution(ExecutionMode.CONCURRENT)
     @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void unackedMessageIsRedeliveredWithTheNextAttempt() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         send(client, "redelivery", 1);
 
         try (SimpleConsumer consumer = client.simpleConsumer("redelivery-group", "redelivery", Duration.ofSeconds(5))) {
@@ -234,14 +221,14 @@ class RocketMqJavaClientIT {
     @Test
     @ResourceLock(LEADER_LOCK)
     void allAcknowledgedMessagesAreReceivedDespiteALeaderKill() throws Exception {
-        RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
+        RocketMqClientFactory client = cluster.grpcClient();
         cluster.runCli("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
         for (String topic : List.of("kill-delayed", "kill-transactions", "kill-remoting")) {
             cluster.runCli("topic", "create", topic, "--queues", "1");
         }
         try (Producer producer =
                         client.transactionProducer("kill-transactions", view -> TransactionResolution.UNKNOWN);
-                RemotingClientProcess remoting = RemotingClientProcess.start("4.9.8", cluster.endpoints())) {
+                RemotingClientProcess remoting = cluster.remotingClient("4.9.8")) {
             remoting.request("consuming", "consume", "kill-remoting", "kill-remoting");
             remoting.request("sent", "send", "p", "kill-remoting", "a", "k", "before");
             await().until(() -> remoting.bodies("kill-remoting").contains("before"));
@@ -295,7 +282,7 @@ class RocketMqJavaClientIT {
         Set<String> sent;
         int killed;
         try (Producer producer = client.producer(topic)) {
-            sent = new java.util.HashSet<>(send(producer, topic, 0, MESSAGES));
+            sent = new HashSet<>(send(producer, topic, 0, MESSAGES));
             killed = cluster.awaitLeader();
             beforeKill.call();
             cluster.kill(killed);
@@ -334,11 +321,16 @@ class RocketMqJavaClientIT {
     /** Returns the bodies in the order of their first delivery. */
     private static Set<String> receive(RocketMqClientFactory client, String group, String topic, int count)
             throws Exception {
-        Set<String> received = new LinkedHashSet<>();
+        return receiveByBody(client, group, topic, count).keySet();
+    }
+
+    private static Map<String, MessageView> receiveByBody(
+            RocketMqClientFactory client, String group, String topic, int count) throws Exception {
+        Map<String, MessageView> received = new LinkedHashMap<>();
         try (SimpleConsumer consumer = client.simpleConsumer(group, topic, Duration.ofSeconds(2))) {
             await().until(() -> {
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(20))) {
-                    received.add(body(view));
+                    received.put(bodyOf(view), view);
                     consumer.ack(view);
                 }
                 return received.size() >= count;
@@ -347,16 +339,8 @@ class RocketMqJavaClientIT {
         return received;
     }
 
-    private static MessageView receiveOne(SimpleConsumer consumer) throws Exception {
-        List<MessageView> views = new ArrayList<>();
-        await().until(() -> {
-            views.addAll(consumer.receive(1, Duration.ofMinutes(5)));
-            return !views.isEmpty();
-        });
-        return views.get(0);
-    }
-
-    private static String body(MessageView view) {
-        return StandardCharsets.UTF_8.decode(view.getBody()).toString();
+    private static MessageView receiveOne(SimpleConsumer consumer) {
+        return await().until(() -> consumer.receive(1, Duration.ofMinutes(5)), views -> !views.isEmpty())
+                .get(0);
     }
 }

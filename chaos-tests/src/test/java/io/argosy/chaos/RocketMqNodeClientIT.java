@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class RocketMqNodeClientIT {
 
     private static final int MESSAGES = 60;
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static TestCluster cluster;
     private static NodeClient node;
@@ -68,7 +69,7 @@ class RocketMqNodeClientIT {
         }
         consume("push", "node-pushed");
         consume("simple", "node-simple-2");
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < 30; i++) {
                 String body = (i % 10 == 0 ? "bad-" : "good-") + i;
@@ -84,42 +85,27 @@ class RocketMqNodeClientIT {
                 }
             }
             for (String log : List.of("push.log", "simple.log")) {
-                await().atMost(Duration.ofSeconds(90))
+                await().atMost(TIMEOUT)
                         .untilAsserted(
-                                () -> assertThat(bodies(log)).as(log).containsExactlyInAnyOrderElementsOf(wanted));
+                                () -> assertThat(node.bodies(log)).as(log).containsExactlyInAnyOrderElementsOf(wanted));
             }
             for (String group : List.of("node-pushed", "node-simple-2")) {
-                await().atMost(Duration.ofSeconds(90))
+                await().atMost(TIMEOUT)
                         .ignoreExceptions()
-                        .untilAsserted(
-                                () -> assertThat(deadLetters(group)).containsExactlyInAnyOrder("bad-0", "bad-10"));
+                        .untilAsserted(() -> assertThat(cluster.deadLetterBodies(group))
+                                .containsExactlyInAnyOrder("bad-0", "bad-10"));
             }
             for (String log : List.of("push.log", "simple.log")) {
                 node.clear(log);
             }
             cluster.runCli("group", "seek", "node-pushed", "node-attempts", "--to-earliest", "--timeout", "1m");
-            await().atMost(Duration.ofSeconds(90))
-                    .untilAsserted(() -> assertThat(bodies("push.log")).containsExactlyInAnyOrderElementsOf(wanted));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(node.bodies("push.log")).containsExactlyInAnyOrderElementsOf(wanted));
         }
     }
 
     private static void consume(String kind, String group) throws IOException {
         node.start(kind + ".log", "consume.js", kind, cluster.endpoints(), "node-attempts", group, "a || b");
-    }
-
-    private static Set<String> bodies(String log) throws IOException {
-        Set<String> bodies = new TreeSet<>();
-        for (String line : node.lines(log)) {
-            bodies.add(line.split(" ", 3)[2]);
-        }
-        return bodies;
-    }
-
-    private static List<String> deadLetters(String group) throws IOException {
-        List<String> bodies = new ArrayList<>();
-        cluster.cliJson("dlq", "show", group)
-                .get("items")
-                .forEach(deadLetter -> bodies.add(deadLetter.get("body").asText()));
-        return bodies;
     }
 }

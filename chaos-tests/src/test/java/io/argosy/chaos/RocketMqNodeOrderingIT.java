@@ -7,6 +7,7 @@ import io.argosy.wire.testing.LongRun;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Messages in order, for later and within transactions, from the unmodified Node.js client, while the leader dies. */
+/** Sends ordered, delayed and transactional messages with the Node.js client while the leader is killed. */
 @ExtendWith(SharedCluster.class)
 @LongRun
 class RocketMqNodeOrderingIT {
@@ -40,8 +41,7 @@ class RocketMqNodeOrderingIT {
     @Test
     void orderingDelaysAndTransactionsSurviveALeaderKill() throws Exception {
         Process producer = node.start("rounds.log", "rounds.js", cluster.endpoints(), Integer.toString(GROUPS));
-        // The first message with a message group creates a topic of type FIFO, and a push consumer asks for the type
-        // once.
+        // The first ordered message creates the FIFO topic, and a push consumer reads the topic's type only once.
         await().atMost(TIMEOUT).until(() -> !producerOutput("round ").isEmpty());
         for (String kind : List.of("push", "simple")) {
             for (int i = 0; i < 2; i++) {
@@ -62,10 +62,7 @@ class RocketMqNodeOrderingIT {
         int rounds = producerOutput("round ").size();
         for (String log : List.of("push.log", "simple.log")) {
             await().atMost(TIMEOUT)
-                    .until(() -> lastStepByGroup(log).values().stream()
-                                    .filter(last -> last == rounds)
-                                    .count()
-                            == GROUPS);
+                    .until(() -> Collections.frequency(lastStepByGroup(log).values(), rounds) == GROUPS);
         }
         List<String> expected = producerOutput("expect ");
         await().atMost(TIMEOUT).until(() -> receivedBodies().containsAll(expected));
@@ -83,7 +80,7 @@ class RocketMqNodeOrderingIT {
                 .toList();
     }
 
-    /** Of each message group the last number. A message may come again, but none is passed over. */
+    /** Returns each message group's last number. A message may be redelivered, but not skipped. */
     private static Map<String, Integer> lastStepByGroup(String log) throws IOException {
         Map<String, Integer> last = new HashMap<>();
         for (String line : node.lines(log)) {

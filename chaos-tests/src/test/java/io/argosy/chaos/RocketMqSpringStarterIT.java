@@ -12,9 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * The sample of docs/guides/spring-boot.md with {@code rocketmq-v5-client-spring-boot-starter}, built and started as the page says.
- */
+/** Builds and runs the {@code rocketmq-v5-client-spring-boot-starter} sample of docs/guides/spring-boot.md. */
 @ExtendWith(SharedCluster.class)
 @LongRun
 class RocketMqSpringStarterIT {
@@ -47,7 +45,7 @@ class RocketMqSpringStarterIT {
 
     /** With a topic for each version, so that no run gets the messages of another. */
     private void copySample(String boot) throws IOException {
-        Path sample = Path.of(TestCluster.requiredProperty("argosy.home"), "examples/rocketmq-spring");
+        Path sample = TestCluster.home("examples/rocketmq-spring");
         assertThat(sample.resolve("pom.xml")).content().contains(BOOT_OF_SAMPLE);
         try (Stream<Path> sources = Files.walk(sample.resolve("src"))) {
             for (Path file : Stream.concat(Stream.of(sample.resolve("pom.xml")), sources.filter(Files::isRegularFile))

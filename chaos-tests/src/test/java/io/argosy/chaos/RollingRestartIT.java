@@ -38,7 +38,7 @@ class RollingRestartIT {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         cluster.runCli("topic", "create", FIFO_TOPIC, "--type", "fifo");
         String[] settings = {"pause=100", "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
-        try (RemotingClientProcess steady = RemotingClientProcess.start("4.9.8", cluster.endpoints(), settings);
+        try (RemotingClientProcess steady = cluster.remotingClient("4.9.8", settings);
                 RemotingClientProcess rare =
                         LongRun.ENABLED ? RemotingClientProcess.start("5.3.3", replicas(cluster), settings) : steady;
                 Producer grpc =

@@ -26,23 +26,18 @@ class SideBySideRocketMqIT {
     void recordedObservationsMatchRealRocketMq() throws Exception {
         assumeTrue(hasNetworkNamespaces(), "SKIPPED: needs unshare, ip and permission to create a network namespace");
 
-        Map<String, Observations> observed = SuiteProgram.run(
-                "rocketmq",
-                List.of(
-                        SuiteProgram.home()
-                                .resolve("benchmarks/systems/rocketmq.sh")
-                                .toString(),
-                        "single"),
-                Map.of(
-                        "BENCH_WORK",
-                        SuiteProgram.home().resolve("chaos-tests/target/peers").toString(),
-                        "JAVA_HOME",
-                        System.getProperty("java.home"),
-                        // This broker does not check signatures.
-                        "ACCESS_KEY",
-                        "operator",
-                        "SECRET_KEY",
-                        "unchecked"));
+        String script = TestCluster.home("benchmarks/systems/rocketmq.sh").toString();
+        // This broker does not check signatures.
+        Map<String, String> environment = Map.of(
+                "BENCH_WORK",
+                TestCluster.home("chaos-tests/target/peers").toString(),
+                "JAVA_HOME",
+                System.getProperty("java.home"),
+                "ACCESS_KEY",
+                "operator",
+                "SECRET_KEY",
+                "unchecked");
+        Map<String, Observations> observed = SuiteProgram.run("rocketmq", List.of(script, "single"), environment);
 
         List<String> deviations = new ArrayList<>();
         for (Map.Entry<String, Observations> run : observed.entrySet()) {

@@ -7,11 +7,9 @@ import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.wire.testing.Background;
 import io.argosy.wire.testing.LongRun;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -63,10 +61,10 @@ class SnapshotIT {
             load.join(); // fails here if a send did
 
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                String status = cluster.cliResult("cluster", "status").output();
+                String status = cluster.cliOutput("cluster", "status");
                 assertThat(status).doesNotContain("is fetching").doesNotContain("is missing the log");
             });
-            List<String> expected = storedBodies(cluster);
+            List<String> expected = cluster.storedBodies(cluster.awaitLeader(), TOPIC);
             assertThat(expected).isNotEmpty();
             // It may be a few messages behind for a moment longer.
             await().atMost(TIMEOUT).untilAsserted(() -> {
@@ -88,11 +86,9 @@ class SnapshotIT {
         }
     }
 
-    /**
-     * The log stays near its limit, so that more of the oldest messages may go at any time, between two reads as well.
-     */
+    /** The log stays near its limit, so the oldest messages may be deleted between two reads. */
     private static void assertHasAllThatIsKept(TestCluster cluster, List<String> expected) {
-        List<String> stored = storedBodies(cluster);
+        List<String> stored = cluster.storedBodies(cluster.awaitLeader(), TOPIC);
         assertThat(stored).hasSizeGreaterThan(expected.size() / 4);
         assertThat(expected).containsSubsequence(stored);
         assertThat(stored.get(stored.size() - 1)).isEqualTo(expected.get(expected.size() - 1));
@@ -104,7 +100,7 @@ class SnapshotIT {
             for (int i = from; i < to; i++) {
                 Message message =
                         RawGrpcClient.message(TOPIC, "ID" + i, i + "-" + FILLER).build();
-                // A log that fills faster than it is trimmed refuses messages until the next look at it.
+                // A log that fills faster than it is trimmed rejects messages until the next retention check.
                 await("message " + i + " is taken")
                         .atMost(TIMEOUT)
                         .pollInterval(Duration.ofMillis(100))
@@ -112,16 +108,6 @@ class SnapshotIT {
                         .until(() -> client.send(message).getStatus().getCode() == Code.OK);
             }
         }
-    }
-
-    private static List<String> storedBodies(TestCluster cluster) {
-        List<String> bodies = new ArrayList<>();
-        try (RawGrpcClient client =
-                new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "snapshot-reader")) {
-            client.readQueue(TOPIC, 0)
-                    .forEach(message -> bodies.add(message.getBody().toString(StandardCharsets.UTF_8)));
-        }
-        return bodies;
     }
 
     private static long firstSegment(TestCluster cluster, int replica) throws Exception {

@@ -25,15 +25,9 @@ class StartupErrorsIT {
 
     @Test
     void secondStartOnOneDataDirIsRejected() throws Exception {
-        StartResult second = broker(
-                cluster.directory().resolve("broker-1.yaml"),
-                "--client.port=0",
-                "--peer.port=0",
-                "--admin.port=0",
-                "--ops.port=0");
+        Path config = cluster.directory().resolve("broker-1.yaml");
 
-        assertThat(second.exitCode).isNotZero();
-        assertThat(second.output)
+        assertThat(startupError(config, "--client.port=0", "--peer.port=0", "--admin.port=0", "--ops.port=0"))
                 .contains(cluster.replicaDirectory(1).toString())
                 .containsIgnoringCase("in use");
         assertThat(cluster.awaitLeader()).isPositive();
@@ -45,32 +39,24 @@ class StartupErrorsIT {
         Files.writeString(
                 config, Files.readString(cluster.directory().resolve("broker-1.yaml")) + "rafft:\n  heartbeat: 50ms\n");
 
-        StartResult started = broker(config);
-
-        assertThat(started.exitCode).isNotZero();
-        assertThat(started.output)
-                .contains("unknown-key.yaml")
-                .contains("rafft")
-                .containsPattern("line \\d+|:\\d+");
+        assertThat(startupError(config)).contains("unknown-key.yaml", "rafft").containsPattern("line \\d+|:\\d+");
     }
 
     @Test
     void outOfRangeValueFailsStartupAndReportsTheAllowedRange() throws Exception {
-        StartResult started = broker(cluster.directory().resolve("broker-1.yaml"), "--raft.heartbeat=0ms");
-
-        assertThat(started.exitCode).isNotZero();
-        assertThat(started.output).contains("raft.heartbeat").contains("0ms");
+        assertThat(startupError(cluster.directory().resolve("broker-1.yaml"), "--raft.heartbeat=0ms"))
+                .contains("raft.heartbeat", "0ms");
     }
 
-    private static StartResult broker(Path config, String... flags) throws Exception {
-        Path home = Path.of(System.getProperty("argosy.home"));
+    /** Starts a broker that must fail, and returns its output. */
+    private static String startupError(Path config, String... flags) throws Exception {
         Path output = cluster.directory().resolve("second.out");
         List<String> command = new java.util.ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-Xmx256m",
                 "-cp",
-                home.resolve("tools/cli/target/argosy-cli/lib") + "/*",
+                TestCluster.home("tools/cli/target/argosy-cli/lib") + "/*",
                 "io.argosy.broker.BrokerMain",
                 "--config",
                 config.toString()));
@@ -83,8 +69,7 @@ class StartupErrorsIT {
             process.destroyForcibly();
             throw new AssertionError("still running: " + Files.readString(output));
         }
-        return new StartResult(process.exitValue(), Files.readString(output));
+        assertThat(process.exitValue()).isNotZero();
+        return Files.readString(output);
     }
-
-    private record StartResult(int exitCode, String output) {}
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** A message each ten milliseconds to one queue, through the name server; remembers what became of each. */
+/** Sends a message to one queue every 10 ms, and records each outcome. */
 final class SteadyLoad implements AutoCloseable {
 
     private final String topic;
@@ -53,7 +53,6 @@ final class SteadyLoad implements AutoCloseable {
                 });
     }
 
-    /** Messages are acknowledged now. */
     void awaitProgress() {
         int before = ackedBodies.size();
         await().until(() -> ackedBodies.size() > before + 10);

@@ -3,9 +3,7 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.wire.testing.LongRun;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +13,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.tools.ToolProvider;
 
 /** Compiles the scenarios of the side-by-side suite, and runs them in one process for each client version. */
 final class SuiteProgram {
@@ -69,16 +66,13 @@ final class SuiteProgram {
      */
     static Map<String, Observations> run(String broker, List<String> wrapper, Map<String, String> environment)
             throws IOException, InterruptedException {
-        Path directory = home().resolve("chaos-tests/target/side-by-side").resolve(broker);
+        Path directory = TestCluster.home("chaos-tests/target/side-by-side").resolve(broker);
         RunDirectoryCleaner.delete(directory);
         Path classes = Files.createDirectories(directory.resolve("classes"));
-        compile(classes);
+        List<Path> sources = listFiles(Observations.DIRECTORY.resolve("program"));
+        RemotingClientProcess.compile(sources, classPath(Observations.CLIENT_VERSIONS.get(0)), classes);
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(
-                "sh",
-                "-c",
-                RUN_ALL_SCRIPT,
-                Path.of(System.getProperty("java.home"), "bin", "java").toString()));
+        command.addAll(List.of("sh", "-c", RUN_ALL_SCRIPT, System.getProperty("java.home") + "/bin/java"));
         for (String version : VERSIONS) {
             command.add(argumentFile(directory, classes, version).toString());
         }
@@ -102,14 +96,10 @@ final class SuiteProgram {
         return observed;
     }
 
-    static Path home() {
-        return Path.of(TestCluster.requiredProperty("argosy.home"));
-    }
-
     private static Path argumentFile(Path directory, Path classes, String version) throws IOException {
         Path userHome = Files.createDirectories(directory.resolve("home-" + version));
         // The client's optional compression libraries come from the server's distribution.
-        Stream<Path> compression = listFiles(home().resolve("tools/cli/target/argosy-cli/lib")).stream()
+        Stream<Path> compression = listFiles(TestCluster.home("tools/cli/target/argosy-cli/lib")).stream()
                 .filter(jar -> jar.getFileName().toString().matches("(lz4-java|zstd-jni)-.*"));
         Stream<String> arguments = Stream.of(
                 "-Xms256m",
@@ -134,22 +124,6 @@ final class SuiteProgram {
                 Stream.concat(TestCluster.JVM_FLAGS.stream(), arguments)
                         .map(each -> '"' + each.replace("\\", "\\\\") + '"')
                         .toList());
-    }
-
-    private static void compile(Path classes) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of(
-                "-proc:none",
-                "-encoding",
-                "UTF-8",
-                "-cp",
-                classPath(Observations.CLIENT_VERSIONS.get(0)),
-                "-d",
-                classes.toString()));
-        listFiles(Observations.DIRECTORY.resolve("program")).forEach(source -> arguments.add(source.toString()));
-        ByteArrayOutputStream problems = new ByteArrayOutputStream();
-        int exitCode =
-                ToolProvider.getSystemJavaCompiler().run(null, problems, problems, arguments.toArray(String[]::new));
-        assertThat(exitCode).as("%s", problems.toString(StandardCharsets.UTF_8)).isZero();
     }
 
     private static String classPath(String version) throws IOException {

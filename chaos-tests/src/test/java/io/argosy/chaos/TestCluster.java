@@ -3,9 +3,11 @@ package io.argosy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.argosy.broker.ClusterReadiness;
 import io.argosy.broker.ClusterReadiness.ReplicaState;
 import io.argosy.broker.state.feature.Feature;
+import io.argosy.client.ArgosyClient;
 import io.argosy.embedded.PortBlockReservation;
 import io.argosy.raft.RaftConfig;
 import io.argosy.server.config.HostPort;
@@ -22,9 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A cluster of real processes for tests: claimed ports, relaxed timing and its own directory, which is deleted at the end.
@@ -47,8 +48,6 @@ final class TestCluster extends ProcessCluster {
     private static final int CLAIMED_GROUPS = 7;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final Pattern FEATURE_LEVEL =
-            Pattern.compile("^argosy_feature_level(?:\\{[^}]*\\})? (\\d+)", Pattern.MULTILINE);
 
     private final PortBlockReservation reservation;
     private final int featureLevelMin;
@@ -59,12 +58,7 @@ final class TestCluster extends ProcessCluster {
             int replicas,
             int featureLevelMin,
             Map<String, String> environment) {
-        super(
-                Path.of(requiredProperty("argosy.home")),
-                directory,
-                reservation.ports().namesrv(),
-                replicas,
-                withTestDefaults(environment));
+        super(home(), directory, reservation.ports().namesrv(), replicas, withTestDefaults(environment));
         this.reservation = reservation;
         this.featureLevelMin = featureLevelMin;
     }
@@ -95,7 +89,7 @@ final class TestCluster extends ProcessCluster {
     /** @param configure runs before the first start, and may write the replicas' configuration files */
     static TestCluster start(
             String name, int replicas, Map<String, String> environment, Consumer<TestCluster> configure) {
-        Path directory = Path.of(requiredProperty("argosy.work")).resolve(name);
+        Path directory = work(name);
         RunDirectoryCleaner.delete(directory);
         int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
         TestCluster cluster = new TestCluster(directory, claimPorts(), replicas, featureLevelMin, environment);
@@ -173,16 +167,11 @@ final class TestCluster extends ProcessCluster {
     }
 
     private ReplicaState state(int replica) {
-        Matcher level = FEATURE_LEVEL.matcher(metrics(replica));
-        return new ReplicaState(
-                "g1",
-                replica,
-                isReady(replica),
-                isLeader(replica),
-                level.find() ? Integer.parseInt(level.group(1)) : 0);
+        int level = (int) metric(replica, "argosy_feature_level").orElse(0);
+        return new ReplicaState("g1", replica, isReady(replica), isLeader(replica), level);
     }
 
-    /** On a busy machine an election may be under way at any time. */
+    /** On a busy machine an election may be in progress at any time. */
     int awaitLeader() {
         return await().atMost(TIMEOUT)
                 .until(this::leader, OptionalInt::isPresent)
@@ -196,7 +185,30 @@ final class TestCluster extends ProcessCluster {
     }
 
     void retryCli(Duration timeout, String... arguments) {
-        await().atMost(timeout).until(() -> cliResult(arguments).exitCode() == 0);
+        await().atMost(timeout).until(() -> cliSucceeds(arguments));
+    }
+
+    /** Returns the output of a CLI command, whether or not it succeeds. */
+    String cliOutput(String... arguments) {
+        return cliResult(arguments).output();
+    }
+
+    /** Returns the new user's secret. */
+    String createUser(String... nameAndOptions) throws IOException {
+        Stream<String> command = Stream.concat(Stream.of("user", "create"), Stream.of(nameAndOptions));
+        return cliJson(command.toArray(String[]::new)).get("secret").asText();
+    }
+
+    List<String> deadLetterBodies(String group) throws IOException {
+        JsonNode items = cliJson("dlq", "show", group, "-n", "1000").get("items");
+        return items.valueStream().map(item -> item.path("body").asText()).toList();
+    }
+
+    /** Reads the first queue of a topic through a replica. */
+    List<String> storedBodies(int replica, String topic) {
+        try (RawGrpcClient client = new RawGrpcClient(replicaAddress(replica), "reader")) {
+            return client.readBodies(topic, 0);
+        }
     }
 
     /** Stops the servers and deletes their data. Their logs stay in {@code chaos-tests/target/cluster-logs}. */
@@ -214,8 +226,7 @@ final class TestCluster extends ProcessCluster {
         if (!Files.isDirectory(logs)) {
             return;
         }
-        Path kept = Path.of(requiredProperty("argosy.home"), "chaos-tests/target/cluster-logs")
-                .resolve(directory().getFileName());
+        Path kept = home("chaos-tests/target/cluster-logs").resolve(directory().getFileName());
         RunDirectoryCleaner.delete(kept);
         try {
             Files.createDirectories(kept.getParent());
@@ -223,6 +234,18 @@ final class TestCluster extends ProcessCluster {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    ArgosyClient newClient() {
+        return client(endpoints()).build();
+    }
+
+    RemotingClientProcess remotingClient(String version, String... properties) {
+        return RemotingClientProcess.start(version, endpoints(), properties);
+    }
+
+    RocketMqClientFactory grpcClient() {
+        return grpcClient(endpoints(), true);
     }
 
     /** Returns a factory of RocketMQ gRPC clients whose requests do not time out on a busy machine. */
@@ -241,6 +264,16 @@ final class TestCluster extends ProcessCluster {
 
     static void assumeSupported() {
         Host.assumeLinux("scripts/cluster.sh, which uses setsid and /proc");
+    }
+
+    /** Returns a path in the source checkout. */
+    static Path home(String... names) {
+        return Path.of(requiredProperty("argosy.home"), names);
+    }
+
+    /** Returns a path in the directory for test data. */
+    static Path work(String... names) {
+        return Path.of(requiredProperty("argosy.work"), names);
     }
 
     /** A property that Maven sets. */

@@ -1,11 +1,11 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.ArgosyException;
 import io.argosy.client.Message;
@@ -16,7 +16,6 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
 import io.argosy.client.Transaction;
 import io.argosy.wire.testing.LongRun;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -48,9 +47,9 @@ class UndeleteIT {
     @Test
     void everyAcknowledgedMessageIsInTheUndeletedOrTheRecreatedTopic() throws Exception {
         try (TestCluster cluster = TestCluster.start("undelete");
-                ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+                ArgosyClient client = cluster.newClient();
                 Producer producer = client.producer().build()) {
-            awaitCliSuccess(cluster, "raft", "features", "--raise");
+            cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
             cluster.runCli("topic", "create", TOPIC);
             IntStream.range(0, MESSAGES)
                     .mapToObj(i -> producer.sendAsync(message("first-" + i).build()))
@@ -88,7 +87,8 @@ class UndeleteIT {
             cluster.runCli("topic", "undelete", TOPIC, "--as", "orders-new");
             open.forEach(Transaction::commit);
             await().atMost(TIMEOUT)
-                    .until(() -> field(cluster, "items", "timer", "list").isEmpty());
+                    .until(() ->
+                            cluster.cliJson("timer", "list").required("items").isEmpty());
 
             List<String> old = bodies(client, TOPIC);
             assertThat(old).filteredOn(body -> body.startsWith("first-")).hasSize(MESSAGES);
@@ -97,10 +97,10 @@ class UndeleteIT {
                     .hasSize(DELAYED_MESSAGES + TRANSACTIONS)
                     .doesNotHaveDuplicates();
             for (String group : GROUPS) {
-                await().atMost(TIMEOUT)
-                        .untilAsserted(() -> assertThat(field(cluster, "lag", "group", "describe", group)
-                                        .asLong())
-                                .isEqualTo(old.size() - MESSAGES / 2));
+                await().atMost(TIMEOUT).untilAsserted(() -> {
+                    JsonNode lag = cluster.cliJson("group", "describe", group).required("lag");
+                    assertThat(lag.asLong()).isEqualTo(old.size() - MESSAGES / 2);
+                });
             }
             old.forEach(acknowledged::remove);
             assertThat(acknowledged).as("in the new topic").isNotEmpty();
@@ -114,18 +114,6 @@ class UndeleteIT {
         return Message.builder(TOPIC, body.getBytes(UTF_8));
     }
 
-    private static void awaitCliSuccess(TestCluster cluster, String... command) {
-        cluster.retryCli(TIMEOUT, command);
-    }
-
-    private static JsonNode field(TestCluster cluster, String name, String... command) throws IOException {
-        List<String> words = new ArrayList<>(List.of(command));
-        words.add("--output=json");
-        return new ObjectMapper()
-                .readTree(cluster.runCli(words.toArray(String[]::new)))
-                .required(name);
-    }
-
     private static void killLeaderThenAll(TestCluster cluster) {
         int leader = cluster.awaitLeader();
         cluster.kill(leader);
@@ -133,7 +121,7 @@ class UndeleteIT {
         IntStream.rangeClosed(1, cluster.nodes()).filter(id -> id != leader).forEach(cluster::kill);
         IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::restartWithoutWaiting);
         cluster.awaitReady();
-        awaitCliSuccess(cluster, "topic", "list", "--deleted");
+        cluster.retryCli(TIMEOUT, "topic", "list", "--deleted");
     }
 
     private static void readHalf(ArgosyClient client, String group) {
@@ -163,7 +151,7 @@ class UndeleteIT {
         return bodies;
     }
 
-    /** An official client acknowledges under the name that the message tells it. */
+    /** A RocketMQ gRPC client acknowledges under the topic name that the message carries. */
     private static void readUnderAnotherName(RocketMqClientFactory official, String topic) throws Exception {
         try (var consumer = official.simpleConsumer("late", topic, Duration.ofSeconds(2))) {
             await().atMost(TIMEOUT)
@@ -173,14 +161,14 @@ class UndeleteIT {
                         for (MessageView view : consumer.receive(32, TIMEOUT)) {
                             assertThat(view.getTopic()).isEqualTo(topic);
                             consumer.ack(view);
-                            ofTheirs |= UTF_8.decode(view.getBody()).toString().startsWith("theirs-");
+                            ofTheirs |= bodyOf(view).startsWith("theirs-");
                         }
                         return ofTheirs;
                     });
         }
     }
 
-    /** 250 messages a second. One that fails promises nothing. */
+    /** Sends 250 messages per second, and ignores failed sends. */
     private static final class Load implements AutoCloseable {
 
         private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();

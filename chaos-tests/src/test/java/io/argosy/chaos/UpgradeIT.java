@@ -1,5 +1,6 @@
 package io.argosy.chaos;
 
+import static io.argosy.chaos.RocketMqClientFactory.bodyOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.PushConsumer;
@@ -36,10 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * A cluster of an earlier release is upgraded replica by replica, and then gets another secret,
- * while official clients work. No call fails, and nothing is lost.
- */
+/** Upgrades a cluster replica by replica and rotates its secret under load. No request fails and nothing is lost. */
 class UpgradeIT {
 
     /** The long run has the machine to itself, and shows that no call exceeds the clients' default timeout. */
@@ -54,7 +52,7 @@ class UpgradeIT {
     @SuppressWarnings("NullAway.Init") // Each test begins with it.
     private TestCluster oldCluster;
 
-    /** Starts those of today. */
+    /** Starts brokers of the current release. */
     @SuppressWarnings("NullAway.Init") // The same.
     private TestCluster cluster;
 
@@ -74,7 +72,7 @@ class UpgradeIT {
         cluster = oldCluster.withEnvironment(Map.of());
     }
 
-    /** An application with official clients: sends one message after the other, and reads what comes. */
+    /** Sends messages one at a time and consumes them, with RocketMQ gRPC clients. */
     private static final class Application implements AutoCloseable {
 
         private final Producer producer;
@@ -88,7 +86,7 @@ class UpgradeIT {
         Application(RocketMqClientFactory clients) throws ClientException {
             producer = clients.producer(TOPIC);
             consumer = clients.pushConsumer("billing", TOPIC, message -> {
-                receivedBodies.add(UTF_8.decode(message.getBody()).toString());
+                receivedBodies.add(bodyOf(message));
                 return ConsumeResult.SUCCESS;
             });
             thread.start();
@@ -137,7 +135,7 @@ class UpgradeIT {
                 rollingUpgrade(replica, check);
             }
         }
-        await().until(() -> cluster.cliResult("raft", "transfer").exitCode() == 0);
+        await().until(() -> cluster.cliSucceeds("raft", "transfer"));
         check.run();
         rollingUpgrade(leader, check);
     }
@@ -148,19 +146,15 @@ class UpgradeIT {
         check.run();
     }
 
-    private Path secretFile() {
-        return cluster.directory().resolve("cluster.secret");
-    }
-
     private void rotateSecret(Application shop) throws IOException {
-        String old = Files.readString(secretFile());
+        String old = Files.readString(cluster.secretFile());
         String next = "7".repeat(64);
 
-        Files.writeString(secretFile(), old + "\n---\n" + next + "\n");
-        await().until(() -> cluster.cliResult("cluster", "rekey", "--end").exitCode() == 0);
+        Files.writeString(cluster.secretFile(), old + "\n---\n" + next + "\n");
+        await().until(() -> cluster.cliSucceeds("cluster", "rekey", "--end"));
         shop.awaitProgress();
 
-        Files.writeString(secretFile(), next);
+        Files.writeString(cluster.secretFile(), next);
         for (int port : peerPorts()) {
             await().untilAsserted(() -> assertThatThrownBy(() -> authenticate(old, port))
                     .hasStackTraceContaining("the cluster secrets of the two sides differ"));
@@ -171,17 +165,11 @@ class UpgradeIT {
                 assertThat(cluster.cliResult("cluster", "status").exitCode()).isZero());
     }
 
-    /** Of replicas and the name server: those that ask for the secret. */
+    /** Returns the ports that require the cluster secret: the registration port, and each peer and admin port. */
     private List<Integer> peerPorts() {
-        int registration = Integer.parseInt(cluster.endpoints().split(":", 2)[1]) + 1;
-        return List.of(
-                registration,
-                cluster.replicaPort(1) + 1,
-                cluster.replicaPort(1) + 2,
-                cluster.replicaPort(2) + 1,
-                cluster.replicaPort(2) + 2,
-                cluster.replicaPort(3) + 1,
-                cluster.replicaPort(3) + 2);
+        return Stream.of(1, 11, 12, 21, 22, 31, 32)
+                .map(offset -> cluster.replicaPort(0) + offset)
+                .toList();
     }
 
     private static void authenticate(String secret, int port) {
@@ -198,7 +186,7 @@ class UpgradeIT {
     /** Creates the topic and a user who may use only that topic. Returns the user's secret. */
     private String enableAccessControl() throws IOException {
         cluster.runCli("topic", "create", TOPIC);
-        String secret = cluster.cliJson("user", "create", USER).get("secret").asText();
+        String secret = cluster.createUser(USER);
         cluster.runCli("user", "create", "admin", "--superuser");
         cluster.runCli("acl", "grant", USER, "publish", "topic:" + TOPIC);
         cluster.runCli("acl", "grant", USER, "subscribe", "topic:" + TOPIC);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A cluster that an earlier release has stored gets users, while its official clients go on. */
+/** Upgrades a cluster of an earlier release and enables access control, while RocketMQ gRPC clients keep running. */
 @LongRun
 class UsersIT {
 
@@ -41,8 +41,8 @@ class UsersIT {
     /** Starts brokers of the earlier release. */
     private TestCluster oldCluster;
 
-    /** Starts those of today. */
-    private ProcessCluster cluster;
+    /** Starts brokers of the current release. */
+    private TestCluster cluster;
 
     private NodeClient node;
 
@@ -52,7 +52,7 @@ class UsersIT {
     @BeforeEach
     void startTheEarlierRelease() throws Exception {
         node = NodeClient.find("users-node");
-        certificates = Path.of(TestCluster.requiredProperty("argosy.work"), "users-certificates");
+        certificates = TestCluster.work("users-certificates");
         oldCluster = TestCluster.start(
                 "users", Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
         cluster = oldCluster.withEnvironment(Map.of(
@@ -110,7 +110,7 @@ class UsersIT {
             await().atMost(TIMEOUT).until(() -> sentBodies.size() >= until);
         }
 
-        /** The message in hand is sent first: this client ends badly if it is interrupted. */
+        /** Waits for the in-flight send, because this client does not handle interrupts well. */
         void finish() {
             running = false;
             await().atMost(TIMEOUT).until(() -> !thread.isAlive());
@@ -125,15 +125,15 @@ class UsersIT {
 
     private void raiseFeatureLevel(int level) {
         await().atMost(TIMEOUT)
-                .until(() -> cluster.cliResult("raft", "features", "--raise").exitCode() == 0
+                .until(() -> cluster.cliSucceeds("raft", "features", "--raise")
                         && cluster.cliJson("raft", "features").get("level").asInt() == level);
     }
 
-    /** Something of each feature that it has. */
+    /** Stores data for each feature of the earlier release. */
     private void store() throws IOException {
         cluster.runCli("topic", "create", "steps", "--type", "fifo");
         cluster.runCli("group", "create", "strict", "--attempts", "1");
-        try (ArgosyClient client = TestCluster.client(oldCluster.endpoints()).build();
+        try (ArgosyClient client = oldCluster.newClient();
                 Producer producer = client.producer().build();
                 SimpleConsumer strict =
                         client.simpleConsumer("strict").subscribe("bad").build()) {
@@ -147,12 +147,9 @@ class UsersIT {
             producer.send(Message.of("bad", bytes(1)));
             await().atMost(TIMEOUT)
                     .until(() -> !strict.receive(1, Duration.ofSeconds(10)).isEmpty());
-            // While the consumer is there: what it may not have got is no attempt.
+            // The consumer must stay connected, or its delivery does not count as an attempt.
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.cliJson("dlq", "show", "strict")
-                                    .get("items")
-                                    .size()
-                            == 1);
+                    .until(() -> cluster.deadLetterBodies("strict").size() == 1);
         }
     }
 
@@ -160,7 +157,7 @@ class UsersIT {
         return Integer.toString(number).getBytes(UTF_8);
     }
 
-    /** @param root a file with the secret of a superuser: who reads messages needs a user */
+    /** @param root a file with the secret of a superuser, because reading messages requires a user */
     private void readStoredMessages(String secret, Path root) throws IOException {
         List<String> steps = new ArrayList<>();
         try (ArgosyClient client = TestCluster.client(oldCluster.endpoints())
@@ -204,24 +201,17 @@ class UsersIT {
                 shop.awaitSends(10);
             }
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.cliResult("raft", "features", "--raise")
-                                            .exitCode()
-                                    == 0
+                    .until(() -> cluster.cliSucceeds("raft", "features", "--raise")
                             && cluster.cliJson("raft", "features").get("level").asInt() >= 7);
-            Path root = Files.writeString(
-                    certificates.resolve("root"),
-                    cluster.cliJson("user", "create", "root", "--superuser")
-                            .get("secret")
-                            .asText());
+            Path root = Files.writeString(certificates.resolve("root"), cluster.createUser("root", "--superuser"));
             cluster.runCli("cluster", "access", "log");
             shop.awaitSends(10);
-            assertThat(cluster.cliResult("cluster", "access", "on").output()).contains("argosy acl missing");
+            assertThat(cluster.cliOutput("cluster", "access", "on")).contains("argosy acl missing");
             assertThat(shop.rejections).isEmpty();
             sent.addAll(shop.sentBodies);
 
             // The application gets its keys, one process after the other.
-            String secret =
-                    cluster.cliJson("user", "create", "shop").get("secret").asText();
+            String secret = cluster.createUser("shop");
             node.environment(Map.of(
                     "TLS",
                     "true",
@@ -258,13 +248,14 @@ class UsersIT {
                 sent.addAll(signing.sentBodies);
 
                 assertThat(signing.rejections).isEmpty();
-                await().atMost(TIMEOUT).until(() -> receivedBodies().containsAll(sent));
+                await().atMost(TIMEOUT)
+                        .until(() -> node.bodies("old.log", "new.log").containsAll(sent));
                 readStoredMessages(secret, root);
             }
         }
     }
 
-    /** As an operator does: the commands that are printed. */
+    /** Runs the commands that {@code acl missing} prints. */
     private void grantMissingPermissions() throws IOException {
         await().atMost(TIMEOUT)
                 .until(() -> cluster.cliJson("acl", "missing").get("items").findValuesAsText("resource").stream()
@@ -279,15 +270,5 @@ class UsersIT {
                     .split(" ", -1));
         }
         assertThat(cluster.cliJson("acl", "missing").get("items")).isEmpty();
-    }
-
-    private Set<String> receivedBodies() throws IOException {
-        Set<String> bodies = new HashSet<>();
-        for (String log : List.of("old.log", "new.log")) {
-            for (String line : node.lines(log)) {
-                bodies.add(line.split(" ", 3)[2]);
-            }
-        }
-        return bodies;
     }
 }

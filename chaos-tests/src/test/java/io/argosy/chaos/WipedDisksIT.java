@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
 
-/** Replicas that lost their disks have no say; a group that lost all of them begins from nothing. */
+/** Wiped replicas cannot vote, and a broker group that lost all its disks starts empty. */
 @LongRun
 class WipedDisksIT {
 
@@ -37,14 +37,10 @@ class WipedDisksIT {
             cluster.runScript("start");
 
             send(cluster, "after");
-            try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "reader")) {
-                assertThat(client.readBodies(TOPIC, 0)).containsExactly("after");
-            }
-            try (Producer producer =
-                    TestCluster.grpcClient(cluster.endpoints(), true).producer(TOPIC)) {
-                assertThat(producer.send(RocketMqClientFactory.message(TOPIC, "official"))
-                                .getMessageId())
-                        .isNotNull();
+            assertThat(cluster.storedBodies(cluster.awaitLeader(), TOPIC)).containsExactly("after");
+            try (Producer producer = cluster.grpcClient().producer(TOPIC)) {
+                var receipt = producer.send(RocketMqClientFactory.message(TOPIC, "official"));
+                assertThat(receipt.getMessageId()).isNotNull();
             }
 
             cluster.stop();
@@ -54,7 +50,7 @@ class WipedDisksIT {
     }
 
     private static void send(TestCluster cluster, String body) {
-        try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
+        try (ArgosyClient client = cluster.newClient();
                 var producer = client.producer().build()) {
             producer.send(Message.builder(TOPIC, body.getBytes(StandardCharsets.UTF_8))
                     .queueIndex(0)

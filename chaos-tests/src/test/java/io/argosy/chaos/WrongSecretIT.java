@@ -58,7 +58,7 @@ class WrongSecretIT {
 
     private static void useAnotherSecret(Path configuration, String good) throws IOException {
         Path secret = Files.writeString(cluster.directory().resolve("another.secret"), "f".repeat(64));
-        String right = cluster.directory().resolve("cluster.secret").toString();
+        String right = cluster.secretFile().toString();
         assertThat(good).contains("secretFile: " + right);
         Files.writeString(configuration, good.replace(right, secret.toString()));
     }
@@ -66,21 +66,13 @@ class WrongSecretIT {
     private static void send(int leader, int count) {
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(leader), "wrong-secret-sender")) {
             for (int i = 0; i < count; i++) {
-                assertThat(client.send(RawGrpcClient.message("secrets", "M" + i, "x")
-                                        .build())
-                                .getStatus()
-                                .getCode())
-                        .isEqualTo(Code.OK);
+                var message = RawGrpcClient.message("secrets", "M" + i, "x").build();
+                assertThat(client.send(message).getStatus().getCode()).isEqualTo(Code.OK);
             }
         }
     }
 
     private static long metric(int replica, String name) {
-        return cluster.metrics(replica)
-                .lines()
-                .filter(line -> line.startsWith(name + " "))
-                .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length() + 1)))
-                .findFirst()
-                .orElseThrow();
+        return cluster.metric(replica, name).orElseThrow();
     }
 }

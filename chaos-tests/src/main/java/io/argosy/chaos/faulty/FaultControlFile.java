@@ -47,9 +47,7 @@ public final class FaultControlFile {
         this.triggeredMarker = configuration.resolveSibling(name + ".felt");
     }
 
-    /**
-     * Returns the file that controls the injected faults of one replica. {@code cluster} is the cluster's directory.
-     */
+    /** Returns a replica's control file in the cluster's directory. */
     public static FaultControlFile of(Path cluster, int replica) {
         return new FaultControlFile(cluster.resolve("broker-" + replica + ".yaml"));
     }

@@ -72,10 +72,7 @@ final class FaultyDisk extends ForwardingDisk {
         super.rename(from, to);
     }
 
-    /**
-     * Throws if a read-only disk is being simulated, but not if a full disk is. Called before operations that need no
-     * new space, such as a delete.
-     */
+    /** Precedes operations that need no new space. Throws for a read-only disk, but not for a full one. */
     private void beforeTruncate() throws IOException {
         if (fault.now().kind() == FaultKind.READ_ONLY) {
             beforeWrite();
@@ -125,10 +122,7 @@ final class FaultyDisk extends ForwardingDisk {
             forwardDirect(blocks, position);
         }
 
-        /**
-         * Throws if the simulated disk fault would fail a write that ends at the given file position. A full disk fails
-         * only writes that grow the file.
-         */
+        /** Throws if the fault fails a write up to this position. A full disk fails only writes that grow the file. */
         private void beforeWriteUpTo(long end) throws IOException {
             if (end > sizeBytes()) {
                 beforeWrite();

@@ -21,10 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class PowerLossDisk extends ForwardingDisk {
 
-    /**
-     * The maximum number of unsynced bytes that are buffered in memory per file. Above this limit they are written to
-     * the file, like the writeback of an operating system.
-     */
+    /** Unsynced bytes above this limit per file are written out, like the writeback of an operating system. */
     private static final long BUFFERED_BYTES_MAX = 16 << 20;
 
     private final Map<Path, UnsyncedWrites> files = new ConcurrentHashMap<>();

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Predicate;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -123,13 +124,8 @@ public final class FloodRun implements Callable<Integer> {
         cluster.start();
         createTopic(cluster, FLOOD_TOPIC);
         createTopic(cluster, QUIET_TOPIC);
-        createTopic(
-                cluster,
-                RESERVED_TOPIC,
-                "--when-full",
-                "refuse",
-                "--reserve",
-                (FloodWorkload.RESERVE_BYTES >> 20) + "MiB");
+        String reserve = (FloodWorkload.RESERVE_BYTES >> 20) + "MiB";
+        createTopic(cluster, RESERVED_TOPIC, "--when-full", "refuse", "--reserve", reserve);
     }
 
     private static void createTopic(ProcessCluster cluster, String topic, String... options) {
@@ -171,7 +167,7 @@ public final class FloodRun implements Callable<Integer> {
         killLeader(cluster, load);
 
         load.awaitLogFills(2 + random.nextDouble(0.5));
-        int leader = awaitLeader(cluster);
+        int leader = cluster.awaitReadyLeader(members);
         int follower = members.stream().filter(id -> id != leader).toList().get(random.nextInt(2));
         cluster.kill(follower);
         cluster.replace(follower, NEW_REPLICA);
@@ -188,7 +184,7 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private void killLeader(ProcessCluster cluster, FloodWorkload load) {
-        int leader = awaitLeader(cluster);
+        int leader = cluster.awaitReadyLeader(members);
         cluster.kill(leader);
         kills++;
         print(String.format(
@@ -197,22 +193,10 @@ public final class FloodRun implements Callable<Integer> {
         PollingWaiter.await("replica " + leader + " is ready", () -> cluster.isReady(leader));
     }
 
-    private int awaitLeader(ProcessCluster cluster) {
-        int[] leader = new int[1];
-        PollingWaiter.await("a leader is elected", () -> {
-            leader[0] = members.stream()
-                    .filter(replica -> cluster.isLeader(replica) && cluster.isReady(replica))
-                    .findFirst()
-                    .orElse(0);
-            return leader[0] != 0;
-        });
-        return leader[0];
-    }
-
     /** Ensures that the run has tested what it is meant to test. */
     private void checkThatMessagesWereSaved(ProcessCluster cluster) {
         require(checker.hasReachedReserve(RESERVED_TOPIC), "no send to " + RESERVED_TOPIC + " was rejected");
-        int leader = awaitLeader(cluster);
+        int leader = cluster.awaitReadyLeader(members);
         for (String topic : List.of(QUIET_TOPIC, RESERVED_TOPIC)) {
             long bytes = savedBytes(cluster, leader, topic);
             print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
@@ -235,13 +219,10 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private void checkThatSpaceIsReleased(ProcessCluster cluster, FloodWorkload load) {
+        Predicate<Integer> hasReleased =
+                id -> savedBytes(cluster, id, QUIET_TOPIC) + savedBytes(cluster, id, RESERVED_TOPIC) == 0;
         require(
-                PollingWaiter.waitUntil(
-                        RELEASE_MAX,
-                        () -> members.stream()
-                                .allMatch(id ->
-                                        savedBytes(cluster, id, QUIET_TOPIC) + savedBytes(cluster, id, RESERVED_TOPIC)
-                                                == 0)),
+                PollingWaiter.waitUntil(RELEASE_MAX, () -> members.stream().allMatch(hasReleased)),
                 "saved messages were not released after all consumer groups had read them");
         require(
                 PollingWaiter.waitUntil(RELEASE_MAX, load::isReservedTopicWritable),
@@ -276,10 +257,8 @@ public final class FloodRun implements Callable<Integer> {
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
     private boolean report(Path directory) throws IOException {
         Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
-        checker.anomalies()
-                .examples()
-                .forEach(example ->
-                        violations.put(example.kind(), checker.anomalies().count(example.kind())));
+        AnomalyCollector anomalies = checker.anomalies();
+        anomalies.examples().forEach(example -> violations.put(example.kind(), anomalies.count(example.kind())));
         out.printf(
                 Locale.ROOT,
                 "%n%,d messages of the flood and %,d quiet messages acknowledged, %,d redeliveries; violations: %s%n",

@@ -31,10 +31,7 @@ final class BrokerGroupHistoryChecker {
 
     private static final int EXAMPLES_MAX = 20;
 
-    /**
-     * The client library that a consumer group uses: the Argosy client (OWN), RocketMQ's gRPC client (OFFICIAL) or
-     * RocketMQ's older remoting client (CLASSIC).
-     */
+    /** The Argosy client (OWN), the RocketMQ gRPC client (OFFICIAL) or the RocketMQ remoting client (CLASSIC). */
     enum ConsumerType {
         OWN,
         OFFICIAL,
@@ -108,10 +105,7 @@ final class BrokerGroupHistoryChecker {
         return records.computeIfAbsent(body, first -> new MessageRecord());
     }
 
-    /**
-     * Records that the broker acknowledged a message from one of the continuously sending producers. Every consumer
-     * group must receive that message.
-     */
+    /** Records an acknowledged message of the continuous load, which every consumer group must receive. */
     synchronized void acked(String sender, String body, long nowMillis) {
         SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
         if (nowMillis >= killMillis && by.lastAckMillis < groupUpMillis && by.ackCount > 0) {

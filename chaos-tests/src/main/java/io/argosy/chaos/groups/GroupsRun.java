@@ -214,10 +214,8 @@ public final class GroupsRun implements Callable<Integer> {
         long drainedMillis = System.currentTimeMillis();
         checker.drained(name, drainedMillis);
         print(tools.runCli("broker-group", "list").strip());
-        expectExitCode(
-                EXIT_REJECTED,
-                "the first remove",
-                tools.cliResult(withTimeout("broker-group", "remove", name, "--yes")));
+        String[] remove = withTimeout("broker-group", "remove", name, "--yes");
+        expectExitCode(EXIT_REJECTED, "the first remove", tools.cliResult(remove));
 
         load.restartNode(clusterOptions.home());
         MixedClientWorkload.startConsumer(client, "late", BACKLOG_TOPIC, checker);
@@ -230,26 +228,21 @@ public final class GroupsRun implements Callable<Integer> {
                 checker.rolledBack("transaction-" + i);
             }
         }
-        // Wait beyond the clients' route refresh interval, to detect a client that keeps sending to the drained broker
-        // group.
+        // Wait beyond the route refresh interval, to detect a client that keeps sending to the drained broker group.
         PollingWaiter.pause(drainedMillis + STALE_ROUTE_MILLIS + 5_000 - System.currentTimeMillis());
         Duration timeout = RECEIVE_TIMEOUT.plusMillis(unread);
         boolean unused =
                 PollingWaiter.waitUntil(timeout, () -> allConsumedBefore(checker, drainedMillis + STALE_ROUTE_MILLIS));
-        // The cluster refuses to remove the broker group until consumers have committed their offsets. Consumers commit
-        // with a delay, so retry until the removal succeeds.
+        // The removal is rejected until consumers have committed their offsets, which they do with a delay.
         ScriptResult[] last = new ScriptResult[1];
         unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
-            last[0] = tools.cliResult(withTimeout("broker-group", "remove", name, "--yes"));
+            last[0] = tools.cliResult(remove);
             return last[0].exitCode() != EXIT_REJECTED;
         });
         expectExitCode(0, "the last remove", last[0]);
     }
 
-    /**
-     * Sends normal, delayed and uncommitted transactional messages to a topic that has no consumer yet, and returns the
-     * open transactions.
-     */
+    /** Sends normal, delayed and half messages to a topic without consumers, and returns the open transactions. */
     private List<Transaction> sendBacklog(ArgosyClient client, BrokerGroupHistoryChecker checker) {
         Producer producer = client.producer().build();
         int delayed = Math.min(DELAYED_MAX, unread / 10);

@@ -2,10 +2,7 @@ package io.argosy.chaos.history;
 
 /** The consumer groups of a chaos run, each with its topic and consumer behavior. */
 public enum ChaosConsumerGroup {
-    /**
-     * Consumers that use the Argosy client's SimpleConsumer (explicit receive and acknowledge calls) and deliberately
-     * leave some messages unacknowledged.
-     */
+    /** Simple consumers of the Argosy client, which deliberately leave some messages unacknowledged. */
     SIMPLE("chaos-simple", ChaosTopic.MAIN),
     /** Argosy push consumers whose listeners occasionally fail. */
     PUSHED("chaos-pushed", ChaosTopic.MAIN),
@@ -19,9 +16,7 @@ public enum ChaosConsumerGroup {
     OFFICIAL_SIMPLE("chaos-official-simple", ChaosTopic.SEQUENCES),
     /** A push consumer of the RocketMQ Node.js client. */
     NODE_ORDERED("chaos-node-ordered", ChaosTopic.SEQUENCES),
-    /**
-     * A consumer that uses the SimpleConsumer (explicit receive and acknowledge calls) of the RocketMQ Node.js client.
-     */
+    /** A simple consumer of the RocketMQ Node.js client. */
     NODE_SIMPLE("chaos-node-simple", ChaosTopic.SEQUENCES),
     /** Push consumers that nack every message. */
     REFUSING("chaos-refusing", ChaosTopic.FAILING),
@@ -32,18 +27,13 @@ public enum ChaosConsumerGroup {
      * checker reads that topic to learn which messages these consumers processed.
      */
     PROCESSING("chaos-processing", ChaosTopic.FAILING),
-    /**
-     * Consumers that hang or crash on the first message of a message group. {@code PoisonMessageFaults} starts and stops them.
-     */
+    /** Consumers that hang or crash on a message group's first message, run by {@code PoisonMessageFaults}. */
     STUCK("chaos-stuck-workers", ChaosTopic.STUCK);
 
     /** The topic to which the {@link #PROCESSING} consumer group sends a copy of each message that it processes. */
     public static final String RESULTS_TOPIC = "chaos-results";
 
-    /**
-     * The maximum number of delivery attempts in the two consumer groups that fail on purpose, {@link #REFUSING} and
-     * {@link #STUCK}.
-     */
+    /** The maximum delivery attempts of {@link #REFUSING} and {@link #STUCK}, which fail on purpose. */
     public static final int FEW_ATTEMPTS = 2;
 
     private static final int DEFAULT_ATTEMPTS = 17;
@@ -74,10 +64,7 @@ public enum ChaosConsumerGroup {
         return topic == kind.topic() && kind != ChaosMessageKind.PASSING;
     }
 
-    /**
-     * Returns whether the test learns which messages this consumer group processed only at the end of the run, by
-     * reading the group's output topic.
-     */
+    /** Returns whether this group's deliveries are known only at the end of the run, from its output topic. */
     boolean isReadInTheEnd() {
         return this == PROCESSING;
     }

@@ -34,9 +34,7 @@ public final class ChaosHistoryChecker {
         private final Map<Long, Long> highestIds = new HashMap<>();
     }
 
-    /**
-     * A pull consumer skipped ahead to {@code offset}, which is valid only if retention deleted the skipped messages.
-     */
+    /** A pull consumer skipped to {@code offset}, which is valid only if retention deleted the skipped messages. */
     private record OffsetJump(int queueKey, long offset, String description) {}
 
     /** Two messages of one message group that are consecutive in the log. */
@@ -69,10 +67,7 @@ public final class ChaosHistoryChecker {
     private long delivered;
     private long redelivered;
 
-    /**
-     * Creates a checker for a test run. The two arguments give the start of the run on the monotonic clock and on the
-     * wall clock.
-     */
+    /** Takes the start of the run on the monotonic clock and on the wall clock. */
     public ChaosHistoryChecker(long baseNanos, long baseMillis) {
         this.baseNanos = baseNanos;
         this.baseMillis = baseMillis;
@@ -100,10 +95,7 @@ public final class ChaosHistoryChecker {
         return (int) (millis - baseMillis) + MessageHistoryTable.START_MILLIS;
     }
 
-    /**
-     * Records a period during which the test made a leader, connection or client fail. The broker is allowed to
-     * redeliver messages that it delivered during that period.
-     */
+    /** Records a failure of a leader, connection or client. Messages delivered during it may be redelivered. */
     public synchronized void onFaultPeriod(long fromNanos, long toNanos) {
         fifoChecker.onFaultPeriod(fromNanos - baseNanos, toNanos - baseNanos);
     }
@@ -122,9 +114,7 @@ public final class ChaosHistoryChecker {
         fifoChecker.onPaused(client, fromNanos - baseNanos, toNanos - baseNanos);
     }
 
-    /**
-     * Records that consumers are shutting down from now on, so their messages may be redelivered to other consumers.
-     */
+    /** Records that consumers are shutting down, so their messages may be redelivered to others. */
     public synchronized void onConsumersStopping(long nowNanos) {
         fifoChecker.closed(nowNanos - baseNanos);
     }
@@ -209,8 +199,8 @@ public final class ChaosHistoryChecker {
         return seen;
     }
 
-    private static void raiseOutcome(Block block, int i, RecordedSendOutcome fate) {
-        block.outcomes[i] = (byte) Math.max(block.outcomes[i], fate.ordinal());
+    private static void raiseOutcome(Block block, int i, RecordedSendOutcome outcome) {
+        block.outcomes[i] = (byte) Math.max(block.outcomes[i], outcome.ordinal());
     }
 
     private static int earliestTime(int known, int now) {
@@ -293,10 +283,8 @@ public final class ChaosHistoryChecker {
         long id = event.id();
         if (kind.isEnqueuedImmediately()) {
             if (block.endTimes[i] != 0 && read.latestSendStart > block.endTimes[i]) {
-                report(
-                        GuaranteeViolation.DISORDER,
-                        text(id) + " follows a message that was sent after it was stored",
-                        id);
+                String description = text(id) + " follows a message that was sent after it was stored";
+                report(GuaranteeViolation.DISORDER, description, id);
             }
             read.latestSendStart = Math.max(read.latestSendStart, block.startTimes[i]);
         }
@@ -304,10 +292,8 @@ public final class ChaosHistoryChecker {
             long key = kind.isFifo() ? table.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
             if (kind.isFifo()
                     && queueByMessageGroup.merge(key, event.queueKey(), (known, now) -> known) != event.queueKey()) {
-                report(
-                        GuaranteeViolation.DISORDER,
-                        text(id) + " is in another queue than others of its message group: " + location(event),
-                        id);
+                String description = text(id) + " is in another queue than others of its message group: ";
+                report(GuaranteeViolation.DISORDER, description + location(event), id);
             }
             Long before = read.highestIds.get(key);
             if (before != null && before > id) {
@@ -329,7 +315,7 @@ public final class ChaosHistoryChecker {
      * Checks that no consumer group received the FIFO message {@code id} until the previous message of the same message
      * group, {@code before}, was acknowledged or dead-lettered.
      */
-    private void checkFifoOrder(long before, long id, Set<DeadLetter> buried) {
+    private void checkFifoOrder(long before, long id, Set<DeadLetter> deadLettered) {
         Block block = table.block(id);
         int i = MessageHistoryTable.index(id);
         Block blockBefore = table.block(before);
@@ -337,18 +323,15 @@ public final class ChaosHistoryChecker {
         for (ChaosConsumerGroup group : GROUPS) {
             if (!group.topic().isFifo()
                     || block.deliveryCount(group, i) == 0
-                    || buried.contains(new DeadLetter(group, before))) {
+                    || deadLettered.contains(new DeadLetter(group, before))) {
                 continue;
             }
             int got = block.deliveriesOf(group.ordinal()).firstDeliveryTimes[i];
             int done = blockBefore.deliveriesOf(group.ordinal()).ackStartTimes[indexBefore];
             if (done == 0 || got < done) {
-                anomalies.add(
-                        GuaranteeViolation.OVERTAKEN,
-                        text(id) + " was delivered to " + group.groupName() + " while " + text(before)
-                                + " was unacknowledged",
-                        id,
-                        got - MessageHistoryTable.START_MILLIS);
+                String description = text(id) + " was delivered to " + group.groupName() + " while " + text(before)
+                        + " was unacknowledged";
+                anomalies.add(GuaranteeViolation.OVERTAKEN, description, id, got - MessageHistoryTable.START_MILLIS);
             }
         }
     }
@@ -380,21 +363,18 @@ public final class ChaosHistoryChecker {
         }
         commits.check(anomalies, this::millis);
         fifoChecker.check(table, anomalies);
-        Set<DeadLetter> buried = Set.copyOf(deadLetters);
-        consecutivePairs.forEach(pair -> checkFifoOrder(pair.previousId, pair.id, buried));
-        buried.forEach(this::checkDeadLetter);
+        Set<DeadLetter> deadLettered = Set.copyOf(deadLetters);
+        consecutivePairs.forEach(pair -> checkFifoOrder(pair.previousId, pair.id, deadLettered));
+        deadLettered.forEach(this::checkDeadLetter);
         for (ChaosConsumerGroup group : groups) {
             int number = group.ordinal();
             // Tolerate some redeliveries, because acknowledgements can be lost when a connection or client fails.
             if (group != ChaosConsumerGroup.SEEKING
                     && redeliveryCounts[number] > 100
                     && redeliveryCounts[number] * 5 > ackedCounts[number]) {
-                anomalies.add(
-                        GuaranteeViolation.AFTER_ACK,
-                        group.groupName() + " got " + redeliveryCounts[number] + " of " + ackedCounts[number]
-                                + " messages again long after it had acknowledged them",
-                        -1,
-                        0);
+                String description = group.groupName() + " got " + redeliveryCounts[number] + " of "
+                        + ackedCounts[number] + " messages again long after it had acknowledged them";
+                anomalies.add(GuaranteeViolation.AFTER_ACK, description, -1, 0);
             }
         }
         FinalMessageChecker verdict = new FinalMessageChecker(table, trims, anomalies, groups, whole);
@@ -450,11 +430,9 @@ public final class ChaosHistoryChecker {
                 .filter(millis -> millis > startMillis[0])
                 .count();
         if (missed > accounted) {
-            anomalies.add(
-                    GuaranteeViolation.UNCOUNTED,
-                    group.groupName() + " missed " + missed + " messages, and the broker accounts for " + accounted,
-                    -1,
-                    0);
+            String description =
+                    group.groupName() + " missed " + missed + " messages, and the broker accounts for " + accounted;
+            anomalies.add(GuaranteeViolation.UNCOUNTED, description, -1, 0);
         }
     }
 
@@ -462,10 +440,7 @@ public final class ChaosHistoryChecker {
         return table.block(id).deliveryCount(group, MessageHistoryTable.index(id)) > 0;
     }
 
-    /**
-     * Returns how many messages the given consumer groups have yet to receive. A message counts once for each group
-     * that is still missing it.
-     */
+    /** Returns the number of messages that the consumer groups have yet to receive, summed over the groups. */
     public synchronized long outstandingCount(Set<ChaosConsumerGroup> groups) {
         long[] count = new long[1];
         table.forEach((first, block) -> {

@@ -16,15 +16,9 @@ public enum ChaosMessageKind {
     SEQUENCE(ChaosTopic.SEQUENCES),
     /** A message that consumers always reject (nack). It must reach the dead-letter queue exactly once. */
     FAILING(ChaosTopic.FAILING),
-    /**
-     * A poison message, which crashes or hangs every consumer that processes it, until the broker or an operator
-     * dead-letters it.
-     */
+    /** A poison message, which crashes or hangs its consumers until the broker or an operator dead-letters it. */
     STUCK(ChaosTopic.STUCK),
-    /**
-     * A message that is queued behind a poison message ({@link #STUCK}) in its message group. It must not be
-     * dead-lettered.
-     */
+    /** A message behind a {@link #STUCK} message in its message group. It must not be dead-lettered. */
     WAITING(ChaosTopic.STUCK),
     /** A message sent to a temporary topic. The sender reads the topic's messages back and then deletes the topic. */
     PASSING(ChaosTopic.MAIN);

@@ -38,10 +38,7 @@ public enum ChaosTopic {
         return ordinal() * KEYS_PER_TOPIC + queue;
     }
 
-    /**
-     * Returns the number by which the checker identifies the only queue of a temporary topic. Such queue numbers are
-     * unique across all topics of the test.
-     */
+    /** Returns the key of a temporary topic's only queue. Keys are unique across all topics. */
     public static int temporaryQueueKey(int number) {
         return values().length * KEYS_PER_TOPIC + number;
     }

@@ -89,10 +89,7 @@ final class FifoExclusivityChecker {
         }
     }
 
-    /**
-     * Records that a client process has exited. From that time on, the client no longer counts as processing any
-     * message.
-     */
+    /** From its exit on, a client no longer counts as processing any message. */
     void onClientExit(long client, long nowNanos) {
         exitNanosByClient.put(client, nowNanos);
     }

@@ -65,10 +65,8 @@ final class FinalMessageChecker {
         });
         kinds.forEach((kind, all) -> {
             if (!all.stored && all.toMillis - all.fromMillis > REJECTION_MILLIS_MAX) {
-                add(
-                        GuaranteeViolation.REFUSED,
-                        "producer " + kind.producer + ", " + kind.kind + " from its",
-                        all.firstId);
+                String description = "producer " + kind.producer + ", " + kind.kind + " from its";
+                add(GuaranteeViolation.REFUSED, description, all.firstId);
             }
         });
     }
@@ -77,20 +75,21 @@ final class FinalMessageChecker {
         anomalies.add(anomaly, what, id, table.startMillis(id));
     }
 
-    private void count(long id, Block block, int i, RecordedSendOutcome fate) {
+    private void count(long id, Block block, int i, RecordedSendOutcome outcome) {
         sentCount++;
-        outcomeCounts.merge(fate, 1L, Long::sum);
-        if ((fate == RecordedSendOutcome.OPEN || fate == RecordedSendOutcome.UNKNOWN) && block.copyCounts[i] > 0) {
+        outcomeCounts.merge(outcome, 1L, Long::sum);
+        if ((outcome == RecordedSendOutcome.OPEN || outcome == RecordedSendOutcome.UNKNOWN)
+                && block.copyCounts[i] > 0) {
             unknownButStored++;
         }
         SendSummary all =
                 kinds.computeIfAbsent(new ProducerAndKind(id >>> 32, block.kind(i)), first -> new SendSummary(id));
         all.fromMillis = Math.min(all.fromMillis, block.startTimes[i]);
         all.toMillis = Math.max(all.toMillis, block.startTimes[i]);
-        // A message that was later canceled or rolled back also counts as a successful send, because the broker had
-        // acknowledged the send.
-        all.stored |=
-                fate == RecordedSendOutcome.STORED || fate == RecordedSendOutcome.UNSURE || block.copyCounts[i] > 0;
+        // An acknowledged send counts as successful even if the message was later recalled or rolled back.
+        all.stored |= outcome == RecordedSendOutcome.STORED
+                || outcome == RecordedSendOutcome.UNSURE
+                || block.copyCounts[i] > 0;
     }
 
     private void requireAbsent(long id, Block block, int i) {
@@ -105,18 +104,18 @@ final class FinalMessageChecker {
 
     private RecordedSendOutcome check(long id, Block block, int i) {
         ChaosMessageKind kind = block.kind(i);
-        RecordedSendOutcome fate = block.outcome(i);
+        RecordedSendOutcome outcome = block.outcome(i);
         if (block.isUncommitted(i)) {
             // The transaction was never committed, so the message must not be visible.
-            fate = RecordedSendOutcome.NEVER;
+            outcome = RecordedSendOutcome.NEVER;
         }
         boolean missing = allQueuesRead && block.copyCounts[i] == 0 && !trims.mayBeTrimmed(block, i);
-        if (fate == RecordedSendOutcome.STORED && missing) {
+        if (outcome == RecordedSendOutcome.STORED && missing) {
             add(GuaranteeViolation.LOST, table.text(id), id);
-        } else if (fate == RecordedSendOutcome.NEVER && block.copyCounts[i] > 0) {
+        } else if (outcome == RecordedSendOutcome.NEVER && block.copyCounts[i] > 0) {
             add(GuaranteeViolation.ABORTED, table.text(id) + " is stored", id);
         }
-        boolean mustBeThere = fate != RecordedSendOutcome.NEVER && block.mustBeDelivered(i);
+        boolean mustBeThere = outcome != RecordedSendOutcome.NEVER && block.mustBeDelivered(i);
         boolean anybody = false;
         for (ChaosConsumerGroup group : groups) {
             if (!group.mayReceive(kind)) {
@@ -124,7 +123,7 @@ final class FinalMessageChecker {
             }
             if (block.deliveryCount(group, i) > 0) {
                 anybody = true;
-                check(id, block, i, group, fate, kind);
+                check(id, block, i, group, outcome, kind);
             } else if (mustBeThere
                     && allQueuesRead
                     && group.mustReceive(kind)
@@ -132,7 +131,7 @@ final class FinalMessageChecker {
                 add(GuaranteeViolation.UNDELIVERED, table.text(id) + " to " + group.groupName(), id);
             }
         }
-        if (anybody && missing && fate != RecordedSendOutcome.STORED && fate != RecordedSendOutcome.NEVER) {
+        if (anybody && missing && outcome != RecordedSendOutcome.STORED && outcome != RecordedSendOutcome.NEVER) {
             add(GuaranteeViolation.VANISHED, table.text(id), id);
         }
         boolean fails = (kind == ChaosMessageKind.FAILING && groups.contains(ChaosConsumerGroup.REFUSING))
@@ -143,7 +142,7 @@ final class FinalMessageChecker {
         if (kind == ChaosMessageKind.TOGETHER && (int) id > 0) {
             checkAtomicSend(id, block, i, missing);
         }
-        return fate;
+        return outcome;
     }
 
     private void checkDeadLetters(long id, Block block, int i, boolean missing) {
@@ -154,10 +153,7 @@ final class FinalMessageChecker {
         }
     }
 
-    /**
-     * Checks that an atomic multi-message send was not stored partially: this message and the previous message of the
-     * same send must be both stored or both absent.
-     */
+    /** Checks that this message and the previous one of the same atomic send are both stored or both absent. */
     private void checkAtomicSend(long id, Block block, int i, boolean missing) {
         Block before = table.block(id - 1);
         int at = MessageHistoryTable.index(id - 1);
@@ -171,30 +167,24 @@ final class FinalMessageChecker {
     }
 
     private void check(
-            long id, Block block, int i, ChaosConsumerGroup group, RecordedSendOutcome fate, ChaosMessageKind kind) {
+            long id, Block block, int i, ChaosConsumerGroup group, RecordedSendOutcome outcome, ChaosMessageKind kind) {
         GroupDeliveries seen = block.deliveriesOf(group.ordinal());
         long at = (long) seen.firstDeliveryTimes[i] - MessageHistoryTable.START_MILLIS;
         String what = table.text(id) + " to " + group.groupName();
         if (group == ChaosConsumerGroup.PROCESSING && seen.deliveryCounts[i] > 1) {
             add(GuaranteeViolation.PROCESSED_TWICE, what, id);
         }
-        if (fate == RecordedSendOutcome.NEVER) {
+        if (outcome == RecordedSendOutcome.NEVER) {
             anomalies.add(GuaranteeViolation.ABORTED, what, id, at);
         } else if (kind == ChaosMessageKind.HALF && seen.firstDeliveryTimes[i] < block.dueTimes[i]) {
             anomalies.add(GuaranteeViolation.BEFORE_COMMIT, what, id, at);
         } else if (kind == ChaosMessageKind.LATER && seen.deliveryWallTimes[i] < block.dueTimes[i]) {
-            anomalies.add(
-                    GuaranteeViolation.EARLY,
-                    what + ", " + (block.dueTimes[i] - seen.deliveryWallTimes[i]) + " ms",
-                    id,
-                    at);
+            int earlyMillis = block.dueTimes[i] - seen.deliveryWallTimes[i];
+            anomalies.add(GuaranteeViolation.EARLY, what + ", " + earlyMillis + " ms", id, at);
         }
         if (seen.ackTimes[i] != 0 && seen.receiveStartTimes[i] > seen.ackTimes[i]) {
-            anomalies.add(
-                    GuaranteeViolation.AFTER_ACK,
-                    what,
-                    id,
-                    (long) seen.receiveStartTimes[i] - MessageHistoryTable.START_MILLIS);
+            long receivedAt = (long) seen.receiveStartTimes[i] - MessageHistoryTable.START_MILLIS;
+            anomalies.add(GuaranteeViolation.AFTER_ACK, what, id, receivedAt);
         }
     }
 

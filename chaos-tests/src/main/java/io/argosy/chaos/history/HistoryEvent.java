@@ -20,10 +20,7 @@ public record HistoryEvent(
 
     /** The type of an event. See the factory methods of {@link HistoryEvent}. */
     public enum Kind {
-        /**
-         * Not a real event. This constant takes ordinal 0, so that the unwritten (zero) bytes of a history file are not
-         * read as an event.
-         */
+        /** Takes ordinal 0, so that the unwritten bytes of a history file are not read as an event. */
         NOTHING,
         SENT,
         STORED,
@@ -51,7 +48,7 @@ public record HistoryEvent(
     // ---- producers
 
     /**
-     * Creates an event that records the start of a send.
+     * Records the start of a send.
      *
      * @param tag the number that identifies the message's FIFO message group or its atomic send
      * @param dueMillis the delivery time, or 0 if the message is not delayed
@@ -60,41 +57,35 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.SENT, kind.ordinal(), -1, id, tag, nowNanos, 0, dueMillis);
     }
 
-    /** Creates an event that records an acknowledged send. The checker then requires the message to be in the log. */
+    /** Records an acknowledged send. The checker then requires the message to be in the log. */
     public static HistoryEvent stored(long id, long nowNanos) {
         return ofMessage(Kind.STORED, id, 0, nowNanos);
     }
 
-    /** Creates an event that records an acknowledged send, with the queue and offset that the broker returned. */
+    /** Records an acknowledged send, with the queue and offset that the broker returned. */
     public static HistoryEvent stored(long id, int queueKey, long offset, long nowNanos) {
         return new HistoryEvent(Kind.STORED, 0, queueKey, id, offset, 0, nowNanos, 0);
     }
 
     /**
-     * Creates an event that records that a message was rejected, recalled (canceled before its delivery time) or rolled
+     * Records that a message was rejected, recalled (canceled before its delivery time) or rolled
      * back. The checker then requires the message to be absent from all queues.
      */
     public static HistoryEvent notStored(long id, long nowNanos) {
         return ofMessage(Kind.NEVER, id, 0, nowNanos);
     }
 
-    /** Creates an event that records a send with an unknown outcome. The message may or may not be stored. */
+    /** Records a send with an unknown outcome. The message may or may not be stored. */
     public static HistoryEvent sendUnknown(long id, long nowNanos) {
         return ofMessage(Kind.UNKNOWN, id, 0, nowNanos);
     }
 
-    /**
-     * Creates an event that records an attempt to recall (cancel) a delayed message, with an unknown outcome. The
-     * message may or may not be delivered.
-     */
+    /** Records a recall with an unknown outcome. The delayed message may or may not be delivered. */
     public static HistoryEvent recallUnknown(long id, long nowNanos) {
         return ofMessage(Kind.UNSURE, id, 0, nowNanos);
     }
 
-    /**
-     * Creates an event that records the start of a transaction commit. The transaction's message may be delivered from
-     * this time on.
-     */
+    /** Records the start of a transaction commit, from which on the message may be delivered. */
     public static HistoryEvent committing(long id, long nowNanos) {
         return ofMessage(Kind.ENDING, id, nowNanos, 0);
     }
@@ -102,7 +93,7 @@ public record HistoryEvent(
     // ---- consumers
 
     /**
-     * Creates an event that records the delivery of a message to a consumer.
+     * Records the delivery of a message to a consumer.
      *
      * @param askedNanos when the consumer sent its receive request, or 0 if unknown
      */
@@ -111,20 +102,17 @@ public record HistoryEvent(
         return new HistoryEvent(Kind.DELIVERED, group.ordinal(), -1, id, -1, askedNanos, nowNanos, nowMillis);
     }
 
-    /** Creates an event that records that a consumer is about to acknowledge a message. */
+    /** Records that a consumer is about to acknowledge a message. */
     public static HistoryEvent acknowledging(ChaosConsumerGroup group, long id, long nowNanos) {
         return new HistoryEvent(Kind.ACKNOWLEDGING, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
 
-    /** Creates an event that records the broker's confirmation of a consumer's acknowledgement. */
+    /** Records the broker's confirmation of a consumer's acknowledgement. */
     public static HistoryEvent acknowledged(ChaosConsumerGroup group, long id, long startNanos, long nowNanos) {
         return new HistoryEvent(Kind.ACKNOWLEDGED, group.ordinal(), -1, id, -1, startNanos, nowNanos, 0);
     }
 
-    /**
-     * Creates an event that records a failed delivery: a consumer is about to nack the message, or an operator has
-     * taken the message away from the consumer.
-     */
+    /** Records that a consumer is about to nack the message, or that an operator has taken it from the consumer. */
     public static HistoryEvent failed(ChaosConsumerGroup group, long id, long nowNanos) {
         return new HistoryEvent(Kind.FAILED, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
@@ -141,45 +129,39 @@ public record HistoryEvent(
         };
     }
 
-    /** Creates an event that records the offset at which a pull consumer starts reading a queue. */
+    /** Records the offset at which a pull consumer starts reading a queue. */
     public static HistoryEvent readStarted(ChaosConsumerGroup group, long reader, int queueKey, long offset) {
         return new HistoryEvent(Kind.BEGINS, group.ordinal(), queueKey, reader, offset, 0, 0, 0);
     }
 
-    /**
-     * Creates an event that records which queue offset a pull consumer received. A separate {@link #delivered} event
-     * records the message ID.
-     */
+    /** Records the offset that a pull consumer received. A separate {@link #delivered} event has the message ID. */
     public static HistoryEvent polled(ChaosConsumerGroup group, long reader, int queueKey, long offset) {
         return new HistoryEvent(Kind.POLLED, group.ordinal(), queueKey, reader, offset, 0, 0, 0);
     }
 
-    /** Creates an event that records an offset commit that the broker has confirmed. */
+    /** Records an offset commit that the broker has confirmed. */
     public static HistoryEvent committed(ChaosConsumerGroup group, int queueKey, long offset, long nowNanos) {
         return new HistoryEvent(Kind.COMMITTED, group.ordinal(), queueKey, -1, offset, 0, nowNanos, 0);
     }
 
-    /** Creates an event that records the offset at which the broker told a consumer group to resume. */
+    /** Records the offset at which the broker told a consumer group to resume. */
     public static HistoryEvent resumed(ChaosConsumerGroup group, int queueKey, long offset, long askedNanos) {
         return new HistoryEvent(Kind.RESUMED, group.ordinal(), queueKey, -1, offset, askedNanos, 0, 0);
     }
 
     // ---- events from reading all queues at the end of the test
 
-    /**
-     * Creates an event that records a message found when the test reads all queues at the end. The events of each queue
-     * must be reported in offset order.
-     */
+    /** Records a message found by the final read. The events of each queue must be reported in offset order. */
     public static HistoryEvent foundInQueue(int queueKey, long offset, long id) {
         return new HistoryEvent(Kind.FOUND, 0, queueKey, id, offset, 0, 0, 0);
     }
 
-    /** Creates an event that records a message found in a consumer group's dead-letter queue. */
+    /** Records a message found in a consumer group's dead-letter queue. */
     public static HistoryEvent deadLettered(ChaosConsumerGroup group, long id) {
         return new HistoryEvent(Kind.LETTER, group.ordinal(), -1, id, -1, 0, 0, 0);
     }
 
-    /** Creates an event that records a received message with a corrupt body. */
+    /** Records a received message with a corrupt body. */
     public static HistoryEvent corrupt(int queueKey, long offset) {
         return new HistoryEvent(Kind.BROKEN, 0, queueKey, -1, offset, 0, 0, 0);
     }

@@ -20,10 +20,7 @@ import java.util.Locale;
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public final class HistoryEventWriter implements Closeable {
 
-    /**
-     * The size of an event: one 8-byte word for {@code kind}, {@code which} and {@code place}, and one for each other
-     * field.
-     */
+    /** One 8-byte word for {@code kind}, {@code groupOrKind} and {@code queueKey}, and one for each other field. */
     static final int EVENT_BYTES = 48;
 
     /** The size of the chunks in which the file is extended and mapped. */

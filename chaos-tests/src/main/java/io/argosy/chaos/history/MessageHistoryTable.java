@@ -18,27 +18,18 @@ final class MessageHistoryTable {
 
     static final int BLOCK_SIZE = 4096;
 
-    /**
-     * The timestamp that stands for the start of the test. It is well above 0 so that slightly earlier times, which
-     * other processes can report, stay positive.
-     */
+    /** The start of the run. It is well above 0, so that slightly earlier times of other processes stay positive. */
     static final int START_MILLIS = 1_000_000;
 
     private static final RecordedSendOutcome[] OUTCOMES = RecordedSendOutcome.values();
     private static final ChaosMessageKind[] KINDS = ChaosMessageKind.values();
 
-    /**
-     * The exclusive upper bound of the per-producer sequence number, which is the low 32 bits of a message ID. An ID
-     * beyond this bound cannot belong to a sent message.
-     */
+    /** The exclusive upper bound of a producer's sequence number, which is the low 32 bits of a message ID. */
     private static final int SEQUENCE_MAX = 1 << 28;
 
     private static final int PRODUCERS_MAX = 1 << 16;
 
-    /**
-     * The recorded facts about a range of consecutive messages from one producer, in parallel arrays with one element
-     * per message.
-     */
+    /** The history of consecutive messages from one producer, in parallel arrays. */
     static final class Block {
         /** For each message, its {@link ChaosMessageKind} ordinal plus 1, or 0 if the message was never sent. */
         final byte[] kinds = new byte[BLOCK_SIZE];
@@ -73,10 +64,7 @@ final class MessageHistoryTable {
             return OUTCOMES[outcomes[index]];
         }
 
-        /**
-         * Returns whether the message must be delivered: its send was acknowledged, or it was found in the log and not
-         * canceled.
-         */
+        /** Returns whether the send was acknowledged, or the message was found in the log and not canceled. */
         boolean mustBeDelivered(int index) {
             RecordedSendOutcome outcome = outcome(index);
             return outcome == RecordedSendOutcome.STORED
@@ -104,10 +92,7 @@ final class MessageHistoryTable {
         }
     }
 
-    /**
-     * The delivery counts and times that one consumer group recorded for a range of consecutive messages, in parallel
-     * arrays with one element per message.
-     */
+    /** One consumer group's delivery counts and times for consecutive messages, in parallel arrays. */
     static final class GroupDeliveries {
         final byte[] deliveryCounts = new byte[BLOCK_SIZE];
         /** For each message, the time of its first delivery on the monotonic clock. */
@@ -157,10 +142,7 @@ final class MessageHistoryTable {
         return id >>> 32 << 32 | block(id).tags[index(id)];
     }
 
-    /**
-     * Calls {@code target} for each block of consecutive messages, in producer order, with the ID of the block's first
-     * message.
-     */
+    /** Passes each block and the ID of its first message to {@code target}, in producer order. */
     void forEach(BiConsumer<Long, Block> target) {
         for (int producer : new TreeSet<>(blocksByProducer.keySet())) {
             List<Block> blocks = blocksByProducer.getOrDefault(producer, List.of());

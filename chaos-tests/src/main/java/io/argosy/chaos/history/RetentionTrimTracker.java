@@ -12,10 +12,7 @@ final class RetentionTrimTracker {
 
     /** The first retained offset of each queue that was trimmed. */
     private final Map<Integer, Long> firstOffsets = new HashMap<>();
-    /**
-     * An upper bound on the send time of the messages that retention has deleted. A message sent after this time must
-     * still exist.
-     */
+    /** Retention has deleted no message that was sent after this time. */
     private int newestTrimmedMillis;
 
     void recordFirstOffset(int place, long offset) {

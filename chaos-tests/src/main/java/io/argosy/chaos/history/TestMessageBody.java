@@ -4,10 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
-/**
- * Encodes the body of a test message: an ID (8 bytes), a checksum of the other bytes (4), and padding derived from the
- * ID.
- */
+/** A test message's body: an ID (8 bytes), a checksum of the other bytes (4), and padding derived from the ID. */
 public final class TestMessageBody {
 
     private static final int HEADER_BYTES = 12;

@@ -99,20 +99,14 @@ public final class ClusterLinkProxies implements AutoCloseable {
         return List.of(link(from, to).upstream(), link(to, from).downstream());
     }
 
-    /**
-     * Returns the proxy directions (one-way halves of proxied links) that carry bytes from all other replicas to the
-     * given replica.
-     */
+    /** Returns the directions that carry bytes from all other replicas to this one. */
     public List<FaultProxy.Direction> toReplica(int replica) {
         return otherReplicas(replica)
                 .flatMap(other -> directionsBetween(other, replica).stream())
                 .toList();
     }
 
-    /**
-     * Returns the proxy directions (one-way halves of proxied links) that carry bytes from the given replica to all
-     * other replicas.
-     */
+    /** Returns the directions that carry bytes from this replica to all others. */
     public List<FaultProxy.Direction> fromReplica(int replica) {
         return otherReplicas(replica)
                 .flatMap(other -> directionsBetween(replica, other).stream())
@@ -130,10 +124,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
                 .toList();
     }
 
-    /**
-     * Sets whether the proxy in front of a replica rejects new client connections. Returns the number of connections
-     * rejected since the previous call.
-     */
+    /** Calls {@link FaultProxy#setRejecting} on the proxy for a replica's client connections. */
     public long rejectClients(int replica, boolean on) {
         return Optional.ofNullable(clients.get(replica)).orElseThrow().setRejecting(on);
     }

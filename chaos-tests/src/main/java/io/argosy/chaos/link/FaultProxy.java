@@ -23,10 +23,7 @@ public final class FaultProxy implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /**
-     * The network faults currently applied to one direction of traffic through the proxy. They affect all of the
-     * proxy's connections.
-     */
+    /** The current faults of one direction of traffic, on all of the proxy's connections. */
     public static final class Direction {
         private boolean blocked;
         private boolean closed;
@@ -76,9 +73,7 @@ public final class FaultProxy implements AutoCloseable {
             }
         }
 
-        /**
-         * Returns the number of bytes blocked or delayed by the current fault. Zero means that the fault had no effect.
-         */
+        /** Returns the bytes that the current fault has blocked or delayed. Zero means that it had no effect. */
         public synchronized long affectedBytes() {
             return heldBytes;
         }
@@ -144,10 +139,7 @@ public final class FaultProxy implements AutoCloseable {
         return downstream;
     }
 
-    /**
-     * Sets whether the proxy rejects new connections by closing them immediately. Returns the number of connections
-     * rejected since the previous call.
-     */
+    /** Sets whether new connections are closed at once. Returns how many were rejected since the previous call. */
     public long setRejecting(boolean on) {
         rejecting = on;
         return rejectedConnections.getAndSet(0);

@@ -81,10 +81,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         });
     }
 
-    /**
-     * Starts a push consumer whose listener deliberately fails at random, on average once in {@code failsOf}
-     * deliveries.
-     */
+    /** Starts a push consumer that fails at random, on average once in {@code failsOf} deliveries. */
     private void startPushConsumer(ChaosConsumerGroup group, int failsOf, Random random) {
         pushConsumers.add(client.pushConsumer(group.groupName())
                 .subscribe(group.topic().topicName())
@@ -103,10 +100,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                 .build());
     }
 
-    /**
-     * Calls {@code step} in a loop until the consumers are closed. Sleeps briefly after a client error, such as one
-     * caused by a leader failover.
-     */
+    /** Pauses briefly after a client error, such as one caused by a failover. */
     private void repeatUntilClosed(Runnable step) {
         while (!closed) {
             try {
@@ -130,10 +124,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    /**
-     * Receives one batch of messages and acknowledges most of them. One in twenty is deliberately left unacknowledged,
-     * so that the broker must redeliver it.
-     */
+    /** Leaves one message in twenty unacknowledged, so that the broker must redeliver it. */
     private void receiveBatch(SimpleConsumer consumer, Random random) {
         long requestedNanos = System.nanoTime();
         List<ReceivedMessage> done = new ArrayList<>();
@@ -232,8 +223,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                         commit(consumer);
                     }
                 } catch (ArgosyException | IllegalStateException e) {
-                    // One possible cause of this error is that a queue was just reassigned to another consumer. Wait,
-                    // then poll again.
+                    // For example, a queue was just reassigned to another consumer.
                     PollingWaiter.pause(RETRY_MILLIS);
                 }
             }
@@ -248,10 +238,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    /**
-     * Runs a pull consumer that reads all queues of the main test topic, and periodically seeks to a random recent
-     * offset in one queue.
-     */
+    /** Reads all queues of the main topic, and periodically seeks to a random recent offset in one of them. */
     private void runSeekingConsumer(Random random) {
         try (PullConsumer consumer =
                 client.pullConsumer(ChaosConsumerGroup.SEEKING.groupName()).build()) {

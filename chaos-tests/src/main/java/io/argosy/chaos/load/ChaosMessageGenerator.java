@@ -22,10 +22,7 @@ import java.util.function.Consumer;
 /** Sends a mix of message kinds at a fixed rate and records the outcome of each send. */
 final class ChaosMessageGenerator implements AutoCloseable {
 
-    /**
-     * The number of FIFO message groups (ordering keys) that the generator sends to at a time. The number is small so
-     * that messages queue up within each group.
-     */
+    /** The message groups in use at a time. They are few, so that messages queue up within each. */
     private static final int GROUPS = 40;
 
     /**
@@ -49,10 +46,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
      * send completes, so that the expected order of the group's messages is known.
      */
     private final Set<Integer> busyGroups = ConcurrentHashMap.newKeySet();
-    /**
-     * Counts the sends in flight, so that shutdown can wait for them. The initial count of 1 stands for the generator
-     * itself.
-     */
+    /** Lets shutdown wait for the sends in flight. The initial party is the generator itself. */
     private final Phaser inFlightSends = new Phaser(1);
 
     private final int messageGroups;
@@ -181,10 +175,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
             if (failure == null) {
                 good.accept(result);
             } else {
-                history.add(
-                        client.isNotStored(failure)
-                                ? HistoryEvent.notStored(id, now)
-                                : HistoryEvent.sendUnknown(id, now));
+                boolean notStored = client.isNotStored(failure);
+                history.add(notStored ? HistoryEvent.notStored(id, now) : HistoryEvent.sendUnknown(id, now));
             }
             done.run();
             inFlightSends.arriveAndDeregister();

@@ -20,10 +20,7 @@ interface ChaosProducer extends AutoCloseable {
 
     /** A handle to a delayed message that the broker has stored, through which the test can cancel the message. */
     interface DelayedMessage {
-        /**
-         * Asks the broker to cancel the delayed message. The future yields true if no consumer will ever receive the
-         * message.
-         */
+        /** The future yields true if no consumer will ever receive the message. */
         CompletableFuture<Boolean> recall();
     }
 

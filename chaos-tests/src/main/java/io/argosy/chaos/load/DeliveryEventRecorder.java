@@ -23,10 +23,7 @@ final class DeliveryEventRecorder {
     /** On average, one of every {@code SLOW_MESSAGE_ODDS} FIFO messages is deliberately processed very slowly. */
     private static final int SLOW_MESSAGE_ODDS = 100;
 
-    /**
-     * The maximum number of messages that this process deliberately handles very slowly at the same time. The limit
-     * lets other messages still make progress.
-     */
+    /** Limits how many messages this process handles very slowly at once, so that others still make progress. */
     private static final int SLOW_MESSAGES_MAX = 4;
 
     private static final int SHORT_MILLIS_MAX = 10;

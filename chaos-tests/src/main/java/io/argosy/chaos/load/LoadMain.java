@@ -65,10 +65,7 @@ public final class LoadMain implements Callable<Integer> {
         System.exit(new CommandLine(new LoadMain()).execute(args));
     }
 
-    /**
-     * Halts this client process after an unexpected error, meaning one that is not caused by an injected fault. The
-     * test runner sees the exit and fails the test.
-     */
+    /** Halts this process after an error that no injected fault explains. The runner then fails the test. */
     @SuppressWarnings("SystemExitOutsideMain") // All client threads must stop immediately.
     static void fail(Throwable failure) {
         System.err.println("this client cannot continue: " + failure);
@@ -78,10 +75,7 @@ public final class LoadMain implements Callable<Integer> {
         Runtime.getRuntime().halt(70);
     }
 
-    /**
-     * Starts a background thread that halts this JVM after a timeout, because closing the clients can take a long time
-     * if the cluster has already stopped.
-     */
+    /** Halts this JVM after a timeout, because closing the clients can be slow once the cluster has stopped. */
     private static void scheduleHalt() {
         Thread halting = new Thread(
                 () -> {

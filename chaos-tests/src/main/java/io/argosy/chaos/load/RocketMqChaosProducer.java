@@ -34,10 +34,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     private static final int THREADS = 4;
 
     private final Producer producer;
-    /**
-     * The threads that run transactions and recalls (cancellations of delayed messages), because the RocketMQ client
-     * offers only blocking methods for these.
-     */
+    /** Runs transactions and recalls, for which the RocketMQ client has only blocking methods. */
     private final ExecutorService blockingExecutor = Executors.newFixedThreadPool(THREADS);
 
     /**
@@ -123,10 +120,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
         throw new UnsupportedOperationException("the RocketMQ gRPC client has no atomic send");
     }
 
-    /**
-     * Always returns false, because the RocketMQ client's errors do not distinguish a rejected send from a lost
-     * response. Any failed send may therefore have been stored.
-     */
+    /** Always false, because this client's errors do not distinguish a rejected send from a lost response. */
     @Override
     public boolean isNotStored(Throwable failure) {
         return false;

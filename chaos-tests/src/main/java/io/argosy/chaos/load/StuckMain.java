@@ -24,10 +24,7 @@ public final class StuckMain implements Callable<Integer> {
     public enum ConsumerType {
         /** The Argosy push consumer. */
         PUSH,
-        /**
-         * The Argosy client's SimpleConsumer, which can receive several messages of one FIFO message group in a single
-         * call.
-         */
+        /** The Argosy simple consumer, which can receive several messages of one message group at once. */
         SIMPLE,
         /** The push consumer of the RocketMQ gRPC client. */
         OFFICIAL

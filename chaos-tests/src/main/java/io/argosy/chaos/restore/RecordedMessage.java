@@ -4,16 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.OptionalLong;
 
-/**
- * The history of one test message: when clients sent it, committed, rolled back or canceled it, and acknowledged it.
- * Times are wall-clock times. Thread-safe.
- */
+/** The wall-clock times at which one message was sent, resolved and acknowledged. Thread-safe. */
 final class RecordedMessage {
 
-    /**
-     * The type of a test message (normal, delayed or transactional), and what the producer does with it after sending
-     * it.
-     */
+    /** The type of a message, and what the producer does with it after the send. */
     enum Kind {
         NORMAL,
         /** A delayed message whose delivery time comes before the test restores the cluster from its backup. */
@@ -24,10 +18,7 @@ final class RecordedMessage {
         ROLLED_BACK
     }
 
-    /**
-     * The times of one client request, which may have been retried: when it was first sent, and when it first
-     * succeeded.
-     */
+    /** When a request, which may have been retried, was first sent and first succeeded. */
     static final class Request {
         private long startMillis = Long.MAX_VALUE;
         private long succeededMillis = Long.MAX_VALUE;
@@ -40,18 +31,12 @@ final class RecordedMessage {
             succeededMillis = Math.min(succeededMillis, millis);
         }
 
-        /**
-         * Returns whether this request had been sent by the given time. If so, a backup restored to that time may
-         * contain the request's effect.
-         */
+        /** If true, a backup restored to that time may contain the request's effect. */
         synchronized boolean startedBy(long millis) {
             return startMillis <= millis;
         }
 
-        /**
-         * Returns whether this request had succeeded by the given time. If so, a backup restored to that time must
-         * contain the request's effect.
-         */
+        /** If true, a backup restored to that time must contain the request's effect. */
         synchronized boolean succeededBy(long millis) {
             return succeededMillis <= millis;
         }
@@ -80,10 +65,7 @@ final class RecordedMessage {
         return ("message " + id + ";").repeat(1 + (int) (id % 50)).getBytes(UTF_8);
     }
 
-    /**
-     * Records that a client learned this message's queue offset, from a send response or a delivery. Only the earliest
-     * such observation is kept.
-     */
+    /** Records the offset from a send response or a delivery. Only the earliest observation is kept. */
     synchronized void recordOffset(long queueOffset, long millis) {
         if (millis < offsetKnownMillis) {
             offset = queueOffset;

@@ -125,10 +125,7 @@ final class RecordingWorkload implements AutoCloseable {
         });
     }
 
-    /**
-     * Sends the message. Returns an action that commits or rolls back a transactional message, cancels a delayed
-     * message, and does nothing for a normal message.
-     */
+    /** Returns the action that commits, rolls back or recalls the message. It does nothing for a normal message. */
     private Callable<Object> send(RecordedMessage message, int delayMillis) throws ClientException {
         MessageBuilder builder = PROVIDER.newMessageBuilder()
                 .setTopic(TOPIC)

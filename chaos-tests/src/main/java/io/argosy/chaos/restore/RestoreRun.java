@@ -180,15 +180,8 @@ public final class RestoreRun implements Callable<Integer> {
     }
 
     private static int awaitLeader(ProcessCluster cluster) {
-        int[] leader = new int[1];
-        PollingWaiter.await("a leader is elected", () -> {
-            leader[0] = IntStream.rangeClosed(1, cluster.nodes())
-                    .filter(replica -> cluster.isLeader(replica) && cluster.isReady(replica))
-                    .findFirst()
-                    .orElse(0);
-            return leader[0] != 0;
-        });
-        return leader[0];
+        return cluster.awaitReadyLeader(
+                IntStream.rangeClosed(1, cluster.nodes()).boxed().toList());
     }
 
     private static BackupInfo backupInfo(ProcessCluster cluster) {

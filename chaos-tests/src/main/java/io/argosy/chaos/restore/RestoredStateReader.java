@@ -93,10 +93,7 @@ final class RestoredStateReader {
         return messages;
     }
 
-    /**
-     * Consumes messages until the test's consumer group has no lag, and returns their IDs. Gives up after a timeout;
-     * the checker then reports the missing messages.
-     */
+    /** Returns the IDs consumed until there is no lag. After a timeout, the checker reports the missing messages. */
     private static Set<Long> consumeBacklog(ProcessCluster cluster, int leader) throws ClientException, IOException {
         Set<Long> delivered = new HashSet<>();
         try (SimpleConsumer consumer = new RocketMqClientFactory(cluster.endpoints(), false)

@@ -24,16 +24,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/**
- * Starts and controls the client processes of a chaos run. Each process has a unique number, and a killed process is
- * replaced by a new process with a new number.
- */
+/** Controls the client processes of a chaos run. Each process, including a replacement, has a unique number. */
 final class ChaosClientProcesses implements AutoCloseable {
 
-    /**
-     * The number that identifies the first client process. Lower numbers are reserved for producers that run inside the
-     * test runner's own JVM.
-     */
+    /** Lower numbers are reserved for producers in the runner's own JVM. */
     static final int FIRST_CLIENT_ID = 1;
 
     private static final long EXIT_TIMEOUT_SECONDS = 60;
@@ -128,16 +122,10 @@ final class ChaosClientProcesses implements AutoCloseable {
 
     private Process startLoad(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups, int number) {
         List<String> options = new ArrayList<>(List.of(
-                "--rate",
-                Integer.toString(Math.max(1, rate)),
-                "--seed",
-                Long.toString(work.seed + number),
-                "--sorts",
-                names(work.kinds),
-                "--groups",
-                names(groups),
-                "--message-groups",
-                Integer.toString(work.messageGroups)));
+                "--rate=" + Math.max(1, rate),
+                "--seed=" + (work.seed + number),
+                "--message-groups=" + work.messageGroups));
+        options.addAll(List.of("--sorts", names(work.kinds), "--groups", names(groups)));
         if (library == ClientLibrary.OFFICIAL) {
             options.add("--official");
         }
@@ -147,10 +135,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         return start(LoadMain.class, library, number, options);
     }
 
-    /**
-     * Starts a client process and waits until the process has created its history file, in which it records its events.
-     * Then starts tailing that file.
-     */
+    /** Starts a client process, waits until it has created its history file, and starts tailing that file. */
     Process start(Class<?> main, ClientLibrary library, int number, List<String> options) {
         Path facts = file(number, ".facts");
         List<String> command = new ArrayList<>(List.of(
@@ -162,13 +147,8 @@ final class ChaosClientProcesses implements AutoCloseable {
                 "-Duser.home=" + directory,
                 "-cp",
                 System.getProperty("java.class.path"),
-                main.getName(),
-                "--endpoints",
-                work.endpoints,
-                "--facts",
-                facts.toString(),
-                "--number",
-                Integer.toString(number)));
+                main.getName()));
+        command.addAll(List.of("--endpoints=" + work.endpoints, "--facts=" + facts, "--number=" + number));
         command.addAll(options);
         return start(new ProcessBuilder(command), library, number);
     }

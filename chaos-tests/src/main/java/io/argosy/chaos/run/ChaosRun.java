@@ -31,10 +31,7 @@ import picocli.CommandLine.Option;
 @Command(name = "chaos", mixinStandardHelpOptions = true)
 public final class ChaosRun implements Callable<Integer> {
 
-    /**
-     * The maximum number of messages in a chaos run. The limit exists because the checker keeps about 200 bytes in
-     * memory for each message.
-     */
+    /** Limits a run, because the checker keeps about 200 bytes in memory for each message. */
     private static final long MESSAGES_MAX = 4_000_000;
 
     private final PrintStream out;

@@ -31,16 +31,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Executes one chaos run: starts the clients, injects faults repeatedly, waits for outstanding deliveries, and checks
- * the history.
- */
+/** Executes one chaos run: starts the clients, injects faults, waits for deliveries, and checks the history. */
 final class ChaosRunExecutor {
 
-    /**
-     * How long the test waits at its end for outstanding messages to be delivered. Retries, and reassigning the queues
-     * of killed clients, take several seconds.
-     */
+    /** The final wait for deliveries. Retries and the reassignment of killed clients' queues take seconds. */
     private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(3);
 
     /** The timeout for all clients to start, sized for a busy machine. */
@@ -55,10 +49,7 @@ final class ChaosRunExecutor {
     /** The maximum time for a leader's response to reach a client on a busy machine. */
     static final long IN_FLIGHT_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /**
-     * A shorter wait for outstanding deliveries. It is used when a bug was deliberately added to the broker, so that
-     * some messages are expected never to arrive.
-     */
+    /** The wait for deliveries with a planted bug, when some messages are expected never to arrive. */
     private static final Duration SHORT_DELIVERY_TIMEOUT = Duration.ofSeconds(20);
 
     /**
@@ -144,7 +135,7 @@ final class ChaosRunExecutor {
                     ChaosConsumerGroup.OFFICIAL_ORDERED,
                     ChaosConsumerGroup.OFFICIAL_SIMPLE));
         }
-        Optional<String> brokenOff = Optional.empty();
+        Optional<String> abortReason = Optional.empty();
         try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build();
                 LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, tailer.history());
                 FinalQueueReader reading = new FinalQueueReader(client, tailer.history(), scenario.trimsLog())) {
@@ -156,14 +147,10 @@ final class ChaosRunExecutor {
                     throw new IllegalStateException("this scenario needs the RocketMQ gRPC client");
                 }
                 awaitFirstSends(client, clients, groups);
-                injectFaults(
-                        new ChaosFaultSchedule(
-                                scenario.faults(cluster, oldReleaseCluster).stream()
-                                        .limit(options.faultsMax)
-                                        .toList(),
-                                options.seed,
-                                scenario.hasRandomOrder()),
-                        context);
+                List<ChaosFault> faults = scenario.faults(cluster, oldReleaseCluster).stream()
+                        .limit(options.faultsMax)
+                        .toList();
+                injectFaults(new ChaosFaultSchedule(faults, options.seed, scenario.hasRandomOrder()), context);
                 scenario.finalStep(cluster).ifPresent(fault -> injectFaults(fault, context));
                 clients.stopAndAwait();
                 awaitDeliveries(groups, reading);
@@ -181,8 +168,9 @@ final class ChaosRunExecutor {
             }
             detectedFailure = detectedFailure.or(() -> findReplicaMismatch(reading));
         } catch (RuntimeException e) {
-            brokenOff = Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
-            out.println("  aborted: " + brokenOff.get());
+            abortReason =
+                    Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
+            out.println("  aborted: " + abortReason.get());
         }
         tailer.catchUp();
         ChaosHistoryChecker history = tailer.history();
@@ -196,11 +184,11 @@ final class ChaosRunExecutor {
                 options.seed,
                 ranSeconds,
                 List.copyOf(injectedFaults),
-                history.finish(groups, brokenOff.isEmpty()),
+                history.finish(groups, abortReason.isEmpty()),
                 history.anomalies(),
                 logs.startsWith(ReplicaLogComparer.EQUAL_LOGS),
                 logs,
-                brokenOff,
+                abortReason,
                 work.withRocketMq());
     }
 
@@ -216,9 +204,7 @@ final class ChaosRunExecutor {
                 String number = Integer.toString(replica);
                 PollingWaiter.await(
                         "replica " + replica + " takes over",
-                        () -> cluster.cliResult("raft", "transfer", "--timeout", "30s", "--to", number)
-                                                .exitCode()
-                                        == 0
+                        () -> cluster.cliSucceeds("raft", "transfer", "--timeout", "30s", "--to", number)
                                 || cluster.isLeader(replica));
                 for (Map.Entry<QueueRef, QueueDigest> queue :
                         reading.queueDigests(cluster.endpoints()).entrySet()) {
@@ -291,10 +277,7 @@ final class ChaosRunExecutor {
     }
 
     private static boolean hasRocketMqClient() {
-        return ChaosRunExecutor.class
-                        .getClassLoader()
-                        .getResource("org/apache/rocketmq/client/apis/producer/Producer.class")
-                != null;
+        return ChaosRunExecutor.class.getResource("/org/apache/rocketmq/client/apis/producer/Producer.class") != null;
     }
 
     /**
@@ -306,8 +289,7 @@ final class ChaosRunExecutor {
         ChaosHistoryChecker history = tailer.history();
         boolean unused = awaitBacklog(groups, limit);
         if (scenario.messageKinds().contains(ChaosMessageKind.HALF)) {
-            // Killed producers leave transactions open. Wait until the broker has resolved them by asking other
-            // producers.
+            // Killed producers leave transactions open, which the broker resolves by asking other producers.
             boolean over = PollingWaiter.waitUntil(limit, () -> cluster.openTransactions() == 0);
             if (!over && options.slowConsumers) {
                 detectedFailure = Optional.of("UNDECIDED transactions are left");
@@ -350,27 +332,22 @@ final class ChaosRunExecutor {
     private void checkDeletions(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
         Map<String, Long> counts = new HashMap<>();
         try {
-            cluster.cliJson("group", "list")
-                    .get("items")
-                    .forEach(item -> counts.put(
-                            item.get("name").asText(),
-                            item.path("deletedUnread").asLong()));
+            for (var item : cluster.cliJson("group", "list").get("items")) {
+                counts.put(item.get("name").asText(), item.path("deletedUnread").asLong());
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         for (ChaosConsumerGroup group : groups) {
-            tailer.history()
-                    .checkDeletions(
-                            group, counts.getOrDefault(group.groupName(), 0L) + reading.countDeadLetters(group));
+            long accounted = counts.getOrDefault(group.groupName(), 0L) + reading.countDeadLetters(group);
+            tailer.history().checkDeletions(group, accounted);
         }
     }
 
     private void injectFaults(ChaosFaultSchedule plan, FaultInjectionContext context) {
         long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds);
-        int each = plan.size();
-        while (System.nanoTime() - endNanos < 0 || injectedFaults.size() < each) {
-            ChaosFault fault = plan.next();
-            injectFaults(fault, context);
+        while (System.nanoTime() - endNanos < 0 || injectedFaults.size() < plan.size()) {
+            injectFaults(plan.next(), context);
             PollingWaiter.pause(plan.nextPauseMillis() + scenario.extraPauseMillis());
         }
     }

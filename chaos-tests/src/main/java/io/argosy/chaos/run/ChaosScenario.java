@@ -59,16 +59,10 @@ enum ChaosScenario {
     S13("message groups: consumers work long and die, messages are stuck, leaders die, a clock is wrong"),
     S14("message groups with only RocketMQ gRPC clients, Java and Node.js, while leaders are killed");
 
-    /**
-     * Broker settings that make log segments small, so that the test soon has sealed (no longer written) segments to
-     * corrupt.
-     */
+    /** Small segments, so that the test soon has sealed segments to corrupt. */
     private static final Map<String, String> SMALL_SEGMENTS = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
 
-    /**
-     * Broker settings that limit the log to a small size, so that its start is soon deleted and new replicas must
-     * install a snapshot.
-     */
+    /** A log that is soon trimmed, so that new replicas must install a snapshot. */
     private static final Map<String, String> SMALL_LOG =
             Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB", "ARGOSY_RAFT_MAX_BYTES", "64MiB");
 
@@ -87,10 +81,7 @@ enum ChaosScenario {
         return this == S3 || this == S6 || this == S10;
     }
 
-    /**
-     * Returns whether the faults run in random order. The upgrade scenario (S9) uses a fixed order, because a downgrade
-     * must follow an upgrade.
-     */
+    /** S9 runs its faults in a fixed order, because a downgrade must follow an upgrade. */
     boolean hasRandomOrder() {
         return this != S9;
     }
@@ -118,10 +109,7 @@ enum ChaosScenario {
         return this == S4 || this == S5 || this == S8;
     }
 
-    /**
-     * Returns the message kinds to send. The upgrade scenario (S9) uses only the kinds that Argosy's first release
-     * supports.
-     */
+    /** S9 sends only the kinds that Argosy's first release supports. */
     Set<ChaosMessageKind> messageKinds() {
         return switch (this) {
             case S9, S11 -> EnumSet.of(ChaosMessageKind.ORDERED, ChaosMessageKind.PLAIN);

@@ -20,10 +20,7 @@ final class CompoundFaults {
     /** How long the test waits for a new leader. This is longer than an election takes on a busy machine. */
     private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(10);
 
-    /**
-     * How long the test waits for redeliveries after killing the leader. Messages that were on their way to consumers
-     * at that moment are redelivered after 30 s.
-     */
+    /** Messages that were in flight to consumers when the leader was killed are redelivered after 30 s. */
     private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(60);
 
     private static final long UNCOMMITTED_MILLIS = 300;
@@ -63,10 +60,7 @@ final class CompoundFaults {
                 context.cluster().restart(leader);
             });
 
-    /**
-     * Restarts the cluster with empty disks on a majority of the replicas. The Raft group must not accept any write
-     * while that data is missing.
-     */
+    /** Restarts a majority with empty disks. The Raft group must accept no write while that data is missing. */
     static final ChaosFault MAJORITY_WIPED =
             new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, context -> {
                 List<Integer> lost = context.followers(context.leader());

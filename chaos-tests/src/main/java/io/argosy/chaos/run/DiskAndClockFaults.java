@@ -20,16 +20,10 @@ final class DiskAndClockFaults {
     private static final long SLOW_MILLIS = 50;
     private static final long HOUR_MILLIS = 3_600_000;
 
-    /**
-     * How long a broker's clock is kept wrong. Replicas ignore a clock jump for its first 30 s, so the fault must last
-     * longer than that.
-     */
+    /** Must exceed the 30 s for which replicas ignore a clock jump. */
     private static final long SKEW_DURATION_MILLIS = 35_000;
 
-    /**
-     * The byte position in a log segment at which the test flips a bit. It lies past the segment header, within the
-     * segment's first entries.
-     */
+    /** After a segment's header, within its first entries. */
     private static final long BIT_FLIP_POSITION = 20_000;
 
     static final ChaosFault HANG_DISK = new ChaosFault("no fsync returns on the leader", Kind.DISK, context -> {
@@ -65,10 +59,7 @@ final class DiskAndClockFaults {
     static final ChaosFault CLOCK_AHEAD = new ChaosFault(
             "the leader's clock is an hour ahead", Kind.CLOCK, context -> shiftClock(context, HOUR_MILLIS));
 
-    /**
-     * Sets a follower's clock a day ahead and kills the leader. The new leader may be either the follower with the
-     * wrong clock or the other follower.
-     */
+    /** Sets a follower's clock a day ahead and kills the leader. Either follower may become the new leader. */
     static final ChaosFault CLOCK_OF_FOLLOWER =
             new ChaosFault("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, context -> {
                 int leader = context.leader();

@@ -36,10 +36,7 @@ record FaultInjectionContext(
 
     private static final Duration ELECTION_WAIT = Duration.ofSeconds(10);
 
-    /**
-     * Returns whether the message has been delivered to the consumer group that hangs or crashes on poison messages
-     * ({@link ChaosConsumerGroup#STUCK}).
-     */
+    /** Returns whether the message has been delivered to {@link ChaosConsumerGroup#STUCK}. */
     boolean wasDelivered(long id) {
         tailer.catchUp();
         return tailer.history().wasDelivered(ChaosConsumerGroup.STUCK, id);
@@ -79,9 +76,7 @@ record FaultInjectionContext(
         return followers(leader()).get(0);
     }
 
-    /**
-     * Allocates an ID for a new replica, and creates the fault-injecting TCP proxies for the replica's network links.
-     */
+    /** Allocates an ID for a new replica, and creates the proxies for its network links. */
     int newReplica() {
         int replica = membership.newId();
         links.add(replica);

@@ -21,17 +21,12 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
-/**
- * Reads all queues at the end of a chaos run and reports each stored message to the history checker, which compares
- * them with what clients sent and received.
- */
+/** Reads all queues at the end of a chaos run, and reports each stored message to the history checker. */
 final class FinalQueueReader implements AutoCloseable {
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * How long the reader waits for the next message of a queue that it has not read to the end, before it gives up.
-     */
+    /** The maximum wait for the next message of a queue that has not been read to its end. */
     private static final long STALL_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
 
     private static final String DLQ_PREFIX = "%DLQ%";
@@ -54,10 +49,7 @@ final class FinalQueueReader implements AutoCloseable {
         this.reader = client.pullConsumer("chaos-checker").build();
     }
 
-    /**
-     * Reads the messages added since the previous call from all test topics except the temporary ones, and reports them
-     * to the history checker.
-     */
+    /** Reports the messages added since the previous call, except those of temporary topics. */
     void readNew() {
         for (ChaosTopic topic : ChaosTopic.values()) {
             for (QueueRef queue : client.queues(topic.topicName())) {
@@ -72,10 +64,7 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /**
-     * The offset range and content hash of a queue, as read from the current leader. The values must be the same
-     * whichever replica is the leader.
-     */
+    /** The offset range and content hash of a queue, which must be the same whichever replica is the leader. */
     record QueueDigest(long startOffset, long endOffset, long hash) {}
 
     /**
@@ -101,9 +90,7 @@ final class FinalQueueReader implements AutoCloseable {
         return served;
     }
 
-    /**
-     * Returns a callback that tells the history checker that a message is stored in the queue numbered {@code place}.
-     */
+    /** Returns a callback that reports a message as stored in the queue with the key {@code place}. */
     static Consumer<ReceivedMessage> storedMessageRecorder(int place, ChaosHistoryChecker history) {
         return message -> {
             OptionalLong id = TestMessageBody.id(message.body());
@@ -136,14 +123,9 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the number of messages in the output topic of the {@link ChaosConsumerGroup#PROCESSING} consumer group,
-     * which sends one for each message that it processes.
-     */
+    /** Counts the output of {@link ChaosConsumerGroup#PROCESSING}: one message for each that it processed. */
     long countResults() {
-        return queuesOf(ChaosConsumerGroup.RESULTS_TOPIC).stream()
-                .mapToLong(reader::endOffset)
-                .sum();
+        return countMessages(ChaosConsumerGroup.RESULTS_TOPIC);
     }
 
     /**
@@ -180,15 +162,14 @@ final class FinalQueueReader implements AutoCloseable {
 
     /** Returns how many messages were ever moved to the consumer group's dead-letter queue. */
     long countDeadLetters(ChaosConsumerGroup group) {
-        return queuesOf(DLQ_PREFIX + group.groupName()).stream()
-                .mapToLong(reader::endOffset)
-                .sum();
+        return countMessages(DLQ_PREFIX + group.groupName());
     }
 
-    /**
-     * Reads the dead-letter queues of all consumer groups and reports their messages to the history checker. Call this
-     * only once.
-     */
+    private long countMessages(String topic) {
+        return queuesOf(topic).stream().mapToLong(reader::endOffset).sum();
+    }
+
+    /** Reports the messages in all dead-letter queues. Call this only once. */
     void readDeadLetters() {
         for (ChaosConsumerGroup group : ChaosConsumerGroup.values()) {
             for (QueueRef queue : queuesOf(DLQ_PREFIX + group.groupName())) {
@@ -197,10 +178,7 @@ final class FinalQueueReader implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads the queue to its end. For each message with an intact body, passes the event that {@code fact} creates to
-     * the history checker.
-     */
+    /** Reads the queue to its end, and reports an event for each message with an intact body. */
     private void recordQueue(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
         LongConsumer add = id -> history.add(fact.apply(id));
         readToEnd(

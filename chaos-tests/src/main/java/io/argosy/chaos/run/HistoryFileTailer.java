@@ -99,10 +99,7 @@ final class HistoryFileTailer implements AutoCloseable {
         return newestSendAcknowledged;
     }
 
-    /**
-     * Returns whether each client library in use has received more than {@code count} acknowledgements since the given
-     * time.
-     */
+    /** Returns whether each client library in use has had more than {@code count} acknowledgements since then. */
     synchronized boolean hasAcksSince(long fromNanos, int count) {
         return sources.stream()
                 .map(Source::library)

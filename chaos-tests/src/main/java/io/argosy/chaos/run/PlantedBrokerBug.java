@@ -27,9 +27,7 @@ record PlantedBrokerBug(
         String originalCode,
         String faultyCode) {
 
-    /**
-     * Returns all deliberate broker bugs defined in {@code faults.txt}. The header of that file describes its format.
-     */
+    /** Reads {@code faults.txt}, whose header describes its format. */
     static List<PlantedBrokerBug> all(Path home) throws IOException {
         List<PlantedBrokerBug> all = new ArrayList<>();
         List<String> lines = Files.readAllLines(home.resolve("chaos-tests/src/main/planted/faults.txt"));
@@ -62,10 +60,7 @@ record PlantedBrokerBug(
         return String.join(", ", all(home).stream().map(PlantedBrokerBug::name).toList());
     }
 
-    /**
-     * Returns the lines of one {@code faults.txt} entry that start with the prefix {@code marker}, with that prefix
-     * removed.
-     */
+    /** Returns the entry's lines that start with {@code marker}, without that prefix. */
     private static String linesWithPrefix(String entry, String marker) {
         return entry.lines()
                 .filter(line -> line.startsWith(marker))

@@ -86,10 +86,7 @@ final class PoisonMessageFaults {
         }
     }
 
-    /**
-     * Finds a message's queue and offset by scanning, because the send receipt of a FIFO message does not name the
-     * queue.
-     */
+    /** Scans the queues, because the send receipt of a FIFO message does not name its queue. */
     private static ReceivedMessage find(FaultInjectionContext context, long id) {
         List<ReceivedMessage> found = new ArrayList<>();
         try (PullConsumer reader =
@@ -140,10 +137,7 @@ final class PoisonMessageFaults {
         }
     }
 
-    /**
-     * A child process with a consumer that hangs or crashes on the poison message. Closing this object stops the
-     * process.
-     */
+    /** A child process with a consumer that hangs or crashes on the poison message. */
     private static final class ConsumerProcess implements AutoCloseable {
 
         private final FaultInjectionContext context;

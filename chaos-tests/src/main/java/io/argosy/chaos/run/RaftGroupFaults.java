@@ -82,10 +82,7 @@ final class RaftGroupFaults {
         context.membership().add(added);
     }
 
-    /**
-     * Returns a fault that restarts the replicas one at a time, followers first, with the broker release that
-     * {@code startsThem} launches.
-     */
+    /** Restarts the replicas one at a time, followers first, with the release that {@code startsThem} launches. */
     static ChaosFault rollingRestart(String name, ProcessCluster startsThem) {
         return new ChaosFault(name, Kind.VERSION, context -> {
             int leader = context.leader();

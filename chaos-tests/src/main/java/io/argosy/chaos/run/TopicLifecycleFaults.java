@@ -48,10 +48,7 @@ final class TopicLifecycleFaults {
         context.cluster().runCli("topic", "delete", TOPIC, "--yes");
     }
 
-    /**
-     * Sends a series of messages and records their outcomes. Their IDs use producer number 0, so they cannot collide
-     * with the IDs of any client process.
-     */
+    /** Sends and records messages as producer 0, so that their IDs cannot collide with those of a client process. */
     private void send(Producer producer, ChaosHistoryChecker history, int place, int from) {
         for (int i = from; i < from + MESSAGES; i++) {
             long id = (long) number * 2 * MESSAGES + i;

@@ -98,21 +98,14 @@ final class ChartControlPlaneIT {
     }
 
     private void allPodsStartAtOnceInARestrictedNamespace() throws Exception {
-        String notes = helm.run(
-                        "install",
-                        "argosy",
-                        Helm.CHART,
-                        "--set",
-                        "console.enabled=true,groups.g1.bootstrapAt=" + BOOTSTRAP_AT)
-                .assertSucceeded();
+        String values = "console.enabled=true,groups.g1.bootstrapAt=" + BOOTSTRAP_AT;
+        String notes =
+                helm.run("install", "argosy", Helm.CHART, "--set", values).assertSucceeded();
 
         assertThat(notes).contains("argosy.mq.svc:8081").doesNotContain("raft bootstrap");
         await().until(() -> api.list(CORE_API_PATH + "/pods").size() == 3 + 2 + 1);
-        assertThat(api.request(
-                                "POST",
-                                CORE_API_PATH + "/pods",
-                                "{metadata: {name: x}, spec: {containers: [{name: x, image: x}]}}")
-                        .body())
+        String unrestricted = "{metadata: {name: x}, spec: {containers: [{name: x, image: x}]}}";
+        assertThat(api.request("POST", CORE_API_PATH + "/pods", unrestricted).body())
                 .as("the namespace rejects an unrestricted pod")
                 .contains("violates PodSecurity");
         awaitRollout(3);

@@ -86,9 +86,7 @@ final class ChartProcessesIT {
         cluster.deleteClaim("data-" + pod);
         upgrade("");
 
-        assertThat(cluster.takeHookResults())
-                .singleElement()
-                .satisfies(hook -> hook.result().assertSucceeded());
+        assertHooksSucceeded(1);
         awaitVoters(IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> id == leader ? id + 10 : id)
                 .toArray(Integer[]::new));
@@ -119,9 +117,7 @@ final class ChartProcessesIT {
         upgrade("groups.g1.replicas=5");
 
         awaitVoters(1, 2, 3, 4, 5);
-        assertThat(cluster.takeHookResults())
-                .hasSize(3)
-                .allSatisfy(hook -> hook.result().assertSucceeded());
+        assertHooksSucceeded(3);
 
         runCli("raft remove --replica 5 --broker-group g1").assertSucceeded();
         runCli("raft remove --replica 4 --broker-group g1").assertSucceeded();
@@ -175,9 +171,7 @@ final class ChartProcessesIT {
 
         upgrade("broker.config.client.openTo=users");
 
-        assertThat(cluster.takeHookResults())
-                .hasSize(3)
-                .allSatisfy(hook -> hook.result().assertSucceeded());
+        assertHooksSucceeded(3);
         runCli("backup hand-over --cancel").assertSucceeded();
         assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
         assertThat(runCli("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
@@ -226,6 +220,11 @@ final class ChartProcessesIT {
         }
     }
 
+    private void assertHooksSucceeded(int count) {
+        List<PodRunner.Hook> hooks = cluster.takeHookResults();
+        assertThat(hooks).hasSize(count).allSatisfy(hook -> hook.result().assertSucceeded());
+    }
+
     private void upgrade(String values) throws Exception {
         cluster.apply(render(values));
     }
@@ -243,24 +242,11 @@ final class ChartProcessesIT {
                 .get("Certificate", "argosy")
                 .at("/spec/dnsNames");
         Path secret = cluster.secret("tls");
-        Programs.run(List.of(
-                        "openssl",
-                        "req",
-                        "-x509",
-                        "-nodes",
-                        "-newkey",
-                        "ec",
-                        "-pkeyopt",
-                        "ec_paramgen_curve:P-256",
-                        "-subj",
-                        "/CN=argosy",
-                        "-addext",
-                        "subjectAltName=DNS:" + String.join(",DNS:", Manifests.texts(names)),
-                        "-keyout",
-                        secret.resolve("tls.key").toString(),
-                        "-out",
-                        secret.resolve("tls.crt").toString()))
-                .assertSucceeded();
+        String request = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=argosy"
+                + " -addext subjectAltName=DNS:" + String.join(",DNS:", Manifests.texts(names));
+        List<String> command = Programs.concat(
+                List.of(request.split(" ", -1)), "-keyout", secret + "/tls.key", "-out", secret + "/tls.crt");
+        Programs.run(command).assertSucceeded();
     }
 
     private void awaitHealthy() {

@@ -67,9 +67,7 @@ final class ChartRenderingIT {
             JsonNode service = withAllOptions.get("Service", pod).get("spec");
             assertThat(hosts.get(ordinal)).isEqualTo(pod + ".mq.svc");
             assertThat(service.get("publishNotReadyAddresses").asBoolean()).isTrue();
-            assertThat(service.at("/selector/statefulset.kubernetes.io~1pod-name")
-                            .asText())
-                    .isEqualTo(pod);
+            assertText(service, "/selector/statefulset.kubernetes.io~1pod-name", pod);
         }
     }
 
@@ -94,10 +92,7 @@ final class ChartRenderingIT {
         assertThat(withAllOptions.configFile("argosy-g1"))
                 .contains("raft.maxBytes: 5GiB", "topic.autoCreate: true", "client.connectionsPerAddress: 1000000");
         assertThat(withAllOptions.configFile("argosy-one")).contains("raft.maxBytes: 1GiB", "topic.autoCreate: false");
-        assertThat(spec("argosy-g1")
-                        .at("/volumeClaimTemplates/0/spec/storageClassName")
-                        .asText())
-                .isEqualTo("fast");
+        assertText(spec("argosy-g1"), "/volumeClaimTemplates/0/spec/storageClassName", "fast");
         assertThat(spec("argosy-one").at("/volumeClaimTemplates/0/spec"))
                 .isEqualTo(parseYaml("{accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}"));
         assertThat(spec("argosy-one").at("/template/spec/nodeSelector")).isEqualTo(parseYaml("pool: small"));
@@ -110,10 +105,8 @@ final class ChartRenderingIT {
         assertThat(texts(broker.at("/lifecycle/preStop/exec/command")))
                 .startsWith("argosy", "raft", "drain")
                 .endsWith("--wait", "60s");
-        assertThat(spec("argosy-g1")
-                        .at("/template/spec/terminationGracePeriodSeconds")
-                        .asInt())
-                .isEqualTo(180);
+        JsonNode gracePeriod = spec("argosy-g1").at("/template/spec/terminationGracePeriodSeconds");
+        assertThat(gracePeriod.asInt()).isEqualTo(180);
         assertThat(broker.at("/resources/limits").has("cpu")).isFalse();
         assertThat(container(withAllOptions, "argosy-one").has("lifecycle")).isFalse();
     }
@@ -149,9 +142,7 @@ final class ChartRenderingIT {
         assertThat(third.at("/spec/publishNotReadyAddresses").asBoolean()).isTrue();
         assertThat(texts(third.at("/spec/loadBalancerSourceRanges"))).containsExactly("192.0.2.0/24");
         assertThat(third.at("/metadata/annotations")).isEqualTo(parseYaml("example.com/hostname: mq3.example.com"));
-        assertThat(third.at("/spec/selector/statefulset.kubernetes.io~1pod-name")
-                        .asText())
-                .isEqualTo("argosy-five-2");
+        assertText(third, "/spec/selector/statefulset.kubernetes.io~1pod-name", "argosy-five-2");
     }
 
     @Test
@@ -191,10 +182,7 @@ final class ChartRenderingIT {
 
     @Test
     void fencedReplicaDoesNotBlockARollout() {
-        assertThat(container(defaults, "argosy-g1")
-                        .at("/readinessProbe/httpGet/path")
-                        .asText())
-                .isEqualTo("/readyz?exclude=backup");
+        assertText(container(defaults, "argosy-g1"), "/readinessProbe/httpGet/path", "/readyz?exclude=backup");
     }
 
     @Test
@@ -247,9 +235,8 @@ final class ChartRenderingIT {
                 .isEqualTo(
                         parseYaml(shipped.replace("absent(argosy_up)", "absent(argosy_up{job=\"argosy/mq/argosy\"})")))
                 .isNotEqualTo(parseYaml(shipped));
-        assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
-                .isEqualTo("argosy/mq/argosy");
-        assertThat(monitor.at("/metadata/labels/release").asText()).isEqualTo("prometheus");
+        assertText(monitor, "/spec/endpoints/0/relabelings/0/replacement", "argosy/mq/argosy");
+        assertText(monitor, "/metadata/labels/release", "prometheus");
         assertThat(withAllOptions.ofKind("Service"))
                 .filteredOn(service -> service.at("/metadata/labels")
                         .properties()
@@ -295,6 +282,10 @@ final class ChartRenderingIT {
     void invalidValuesAreRejectedWithTheirCause(String values, String cause) throws Exception {
         assertThat(helm.runWithValues(values, "template", "argosy", Helm.CHART).failed())
                 .contains(cause);
+    }
+
+    private static void assertText(JsonNode node, String pointer, String expected) {
+        assertThat(node.at(pointer).asText()).isEqualTo(expected);
     }
 
     private void createSecret() throws Exception {

@@ -111,21 +111,14 @@ final class ControlPlane implements AutoCloseable {
 
     /** Sends a request whose body is given as YAML. A PATCH request is a JSON merge patch. */
     HttpResponse<String> request(String method, String path, String yaml) throws IOException, InterruptedException {
-        return client.send(
-                HttpRequest.newBuilder(URI.create(server + path))
-                        .timeout(TIMEOUT)
-                        .header("Authorization", "Bearer " + token)
-                        .header(
-                                "Content-Type",
-                                method.equals("PATCH") ? "application/merge-patch+json" : "application/json")
-                        .method(
-                                method,
-                                HttpRequest.BodyPublishers.ofString(
-                                        yaml.isEmpty()
-                                                ? ""
-                                                : Manifests.parseYaml(yaml).toString()))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        String json = yaml.isEmpty() ? "" : Manifests.parseYaml(yaml).toString();
+        HttpRequest request = HttpRequest.newBuilder(URI.create(server + path))
+                .timeout(TIMEOUT)
+                .header("Authorization", "Bearer " + token)
+                .header("Content-Type", method.equals("PATCH") ? "application/merge-patch+json" : "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(json))
+                .build();
+        return client.send(request, HttpResponse.BodyHandlers.ofString());
     }
 
     /** Sends a request that must succeed, and returns the response. */

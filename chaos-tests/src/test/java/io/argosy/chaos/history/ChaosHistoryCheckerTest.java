@@ -1,5 +1,10 @@
 package io.argosy.chaos.history;
 
+import static io.argosy.chaos.history.ChaosConsumerGroup.SIMPLE;
+import static io.argosy.chaos.history.ChaosMessageKind.FAILING;
+import static io.argosy.chaos.history.ChaosMessageKind.LATER;
+import static io.argosy.chaos.history.ChaosMessageKind.ORDERED;
+import static io.argosy.chaos.history.ChaosMessageKind.SEQUENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.wire.testing.LongRun;
@@ -21,18 +26,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A checker that has never failed is not to be trusted: each anomaly has a history that shows it. */
+/** Shows that the checker detects each kind of violation, and accepts valid histories. */
 class ChaosHistoryCheckerTest {
 
     private static final Set<ChaosConsumerGroup> GROUPS = EnumSet.of(
-            ChaosConsumerGroup.SIMPLE,
+            SIMPLE,
             ChaosConsumerGroup.ORDERED,
             ChaosConsumerGroup.REFUSING,
             ChaosConsumerGroup.PROCESSING,
             ChaosConsumerGroup.STUCK);
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** Short words for what happens to messages; times are milliseconds. */
+    /** Builds a history. Times are in milliseconds. */
     private static final class HistoryBuilder {
         private final ChaosHistoryChecker history = new ChaosHistoryChecker(0, 0);
 
@@ -70,8 +75,8 @@ class ChaosHistoryCheckerTest {
 
         /** Two messages of one message group. */
         HistoryBuilder twoFifoMessages() {
-            return sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0)
-                    .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0)
+            return sent(0, SEQUENCE, 3, 1, 0)
+                    .sent(1, SEQUENCE, 3, 2, 0)
                     .foundInQueue(0, 0)
                     .foundInQueue(1, 1);
         }
@@ -87,17 +92,17 @@ class ChaosHistoryCheckerTest {
 
         /** Retention deletes a message from before the consumer group's start, one that it got and one that it missed. */
         void trimThreeMessages(long counted) {
-            sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).normalHistory(1, 1);
-            sent(2, ChaosMessageKind.ORDERED, 20).stored(2, 2, 21);
+            sent(0, ORDERED, 1).stored(0, 0, 2).normalHistory(1, 1);
+            sent(2, ORDERED, 20).stored(2, 2, 21);
             history.onTrimmed(0, 3);
-            history.checkDeletions(ChaosConsumerGroup.SIMPLE, counted);
+            history.checkDeletions(SIMPLE, counted);
         }
 
         /** Sent, stored and delivered, all in order. */
         HistoryBuilder normalHistory(long id, long offset) {
-            return sent(id, ChaosMessageKind.ORDERED, 10 * id)
+            return sent(id, ORDERED, 10 * id)
                     .stored(id, offset, 10 * id + 1)
-                    .delivered(ChaosConsumerGroup.SIMPLE, id, 10 * id + 2, 10 * id + 3);
+                    .delivered(SIMPLE, id, 10 * id + 2, 10 * id + 3);
         }
 
         void assertNoViolation() {
@@ -119,209 +124,203 @@ class ChaosHistoryCheckerTest {
         return Stream.of(
                 badHistory(
                         GuaranteeViolation.LOST,
-                        story -> story.normalHistory(0, 0).normalHistory(1, 1).foundInQueue(0, 0)),
+                        events -> events.normalHistory(0, 0).normalHistory(1, 1).foundInQueue(0, 0)),
                 badHistory(
                         GuaranteeViolation.UNDELIVERED,
-                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
-                                .stored(0, 0, 2)
-                                .foundInQueue(0, 0)),
-                badHistory(GuaranteeViolation.UNCOUNTED, story -> story.trimThreeMessages(0)),
-                // No answer told that it is there, but it is.
+                        events -> events.sent(0, ORDERED, 1).stored(0, 0, 2).foundInQueue(0, 0)),
+                badHistory(GuaranteeViolation.UNCOUNTED, events -> events.trimThreeMessages(0)),
+                // The message is stored although its send was never acknowledged.
                 badHistory(
                         GuaranteeViolation.UNDELIVERED,
-                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                        events -> events.sent(0, ORDERED, 1)
                                 .add(HistoryEvent.sendUnknown(0, 2))
                                 .foundInQueue(0, 0)),
-                // A leader handed out what its successor never had.
+                // A leader delivered a message that its successor never had.
                 badHistory(
                         GuaranteeViolation.VANISHED,
-                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                        events -> events.sent(0, ORDERED, 1)
                                 .add(HistoryEvent.sendUnknown(0, 2))
-                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
-                badHistory(GuaranteeViolation.REFUSED, story -> {
+                                .delivered(SIMPLE, 0, 1, 2)),
+                badHistory(GuaranteeViolation.REFUSED, events -> {
                     for (int i = 0; i < 70; i++) {
-                        story.sent(i, ChaosMessageKind.LATER, 1_000L * i)
-                                .add(HistoryEvent.sendUnknown(i, 1_000L * i + 1));
+                        events.sent(i, LATER, 1_000L * i).add(HistoryEvent.sendUnknown(i, 1_000L * i + 1));
                     }
                 }),
-                badHistory(GuaranteeViolation.PHANTOM, story -> story.foundInQueue(0, 5)),
-                badHistory(
-                        GuaranteeViolation.PHANTOM,
-                        story -> story.delivered(ChaosConsumerGroup.SIMPLE, 7L << 32, 1, 2)),
-                badHistory(GuaranteeViolation.PHANTOM, story -> story.foundInQueue(0, -7)),
-                badHistory(GuaranteeViolation.CORRUPT, story -> story.add(HistoryEvent.corrupt(0, 3))),
+                badHistory(GuaranteeViolation.PHANTOM, events -> events.foundInQueue(0, 5)),
+                badHistory(GuaranteeViolation.PHANTOM, events -> events.delivered(SIMPLE, 7L << 32, 1, 2)),
+                badHistory(GuaranteeViolation.PHANTOM, events -> events.foundInQueue(0, -7)),
+                badHistory(GuaranteeViolation.CORRUPT, events -> events.add(HistoryEvent.corrupt(0, 3))),
                 badHistory(
                         GuaranteeViolation.ABORTED,
-                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
+                        events -> events.sent(0, ORDERED, 1)
                                 .add(HistoryEvent.notStored(0, 2))
                                 .foundInQueue(0, 0)),
                 badHistory(
                         GuaranteeViolation.ABORTED,
-                        story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
-                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
+                        events -> events.sent(0, ORDERED, 1)
+                                .delivered(SIMPLE, 0, 1, 2)
                                 .add(HistoryEvent.notStored(0, 2))),
                 // Recalled after it was acknowledged.
                 badHistory(
                         GuaranteeViolation.ABORTED,
-                        story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 5)
+                        events -> events.sent(0, LATER, 0, 1, 5)
                                 .add(HistoryEvent.notStored(0, 3))
-                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 5, 6)),
+                                .delivered(SIMPLE, 0, 5, 6)),
                 // A transaction that was never committed.
                 badHistory(
                         GuaranteeViolation.ABORTED,
-                        story -> story.sent(0, ChaosMessageKind.HALF, 1).delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
+                        events -> events.sent(0, ChaosMessageKind.HALF, 1).delivered(SIMPLE, 0, 1, 2)),
                 badHistory(
                         GuaranteeViolation.BEFORE_COMMIT,
-                        story -> story.sent(0, ChaosMessageKind.HALF, 1)
-                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
+                        events -> events.sent(0, ChaosMessageKind.HALF, 1)
+                                .delivered(SIMPLE, 0, 1, 2)
                                 .add(HistoryEvent.committing(0, 3 * NANOS_PER_MILLI))),
                 badHistory(
                         GuaranteeViolation.EARLY,
-                        story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 100)
-                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 98, 99)),
+                        events -> events.sent(0, LATER, 0, 1, 100).delivered(SIMPLE, 0, 98, 99)),
                 badHistory(
                         GuaranteeViolation.TWICE,
-                        story -> story.normalHistory(0, 0).foundInQueue(0, 0).foundInQueue(1, 0)),
+                        events -> events.normalHistory(0, 0).foundInQueue(0, 0).foundInQueue(1, 0)),
                 badHistory(
                         GuaranteeViolation.TORN,
-                        story -> story.sent(0, ChaosMessageKind.TOGETHER, 9, 1, 0)
+                        events -> events.sent(0, ChaosMessageKind.TOGETHER, 9, 1, 0)
                                 .sent(1, ChaosMessageKind.TOGETHER, 9, 1, 0)
                                 .foundInQueue(0, 0)),
                 // At the edge of a block.
-                badHistory(GuaranteeViolation.TORN, story -> {
-                    story.sent(4095, ChaosMessageKind.TOGETHER, 9, 1, 0).sent(4096, ChaosMessageKind.TOGETHER, 9, 1, 0);
-                    story.foundInQueue(0, 4095);
+                badHistory(GuaranteeViolation.TORN, events -> {
+                    events.sent(4095, ChaosMessageKind.TOGETHER, 9, 1, 0)
+                            .sent(4096, ChaosMessageKind.TOGETHER, 9, 1, 0);
+                    events.foundInQueue(0, 4095);
                 }),
                 badHistory(
                         GuaranteeViolation.MOVED,
-                        story -> story.normalHistory(0, 1).foundInQueue(0, 0)),
+                        events -> events.normalHistory(0, 1).foundInQueue(0, 0)),
                 badHistory(
                         GuaranteeViolation.GAP,
-                        story -> story.normalHistory(0, 1).foundInQueue(1, 0)),
+                        events -> events.normalHistory(0, 1).foundInQueue(1, 0)),
                 badHistory(
                         GuaranteeViolation.DISORDER,
-                        story -> story.normalHistory(0, 1)
+                        events -> events.normalHistory(0, 1)
                                 .normalHistory(1, 0)
                                 .foundInQueue(0, 1)
                                 .foundInQueue(1, 0)),
                 // Of two producers: the first was there before the second began.
-                badHistory(GuaranteeViolation.DISORDER, story -> {
+                badHistory(GuaranteeViolation.DISORDER, events -> {
                     long other = 1L << 32;
-                    story.sent(0, ChaosMessageKind.PLAIN, 1)
+                    events.sent(0, ChaosMessageKind.PLAIN, 1)
                             .stored(0, 1, 2)
                             .sent(other, ChaosMessageKind.PLAIN, 5)
                             .stored(other, 0, 6);
-                    story.foundInQueue(0, other).foundInQueue(1, 0);
+                    events.foundInQueue(0, other).foundInQueue(1, 0);
                 }),
-                badHistory(GuaranteeViolation.OVERTAKEN, story -> {
-                    story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
-                    story.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
+                badHistory(GuaranteeViolation.OVERTAKEN, events -> {
+                    events.sent(0, SEQUENCE, 3, 1, 0).sent(1, SEQUENCE, 3, 2, 0);
+                    events.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
                             .delivered(ChaosConsumerGroup.ORDERED, 1, 5, 6)
                             .acked(ChaosConsumerGroup.ORDERED, 0, 7, 8);
-                    story.foundInQueue(0, 0).foundInQueue(1, 1);
+                    events.foundInQueue(0, 0).foundInQueue(1, 1);
                 }),
                 // The next one begins before the first is a dead letter, or done.
                 badHistory(
                         GuaranteeViolation.OVERTAKEN,
-                        story -> story.twoFifoMessages()
+                        events -> events.twoFifoMessages()
                                 .processing(1, 0, 10)
                                 .processing(2, 1, 20)
                                 .processed(2, 1, 21)),
                 // Two copies of one message, at two consumers and at one.
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.twoFifoMessages().processing(1, 0, 10).processing(2, 0, 20)),
+                        events -> events.twoFifoMessages().processing(1, 0, 10).processing(2, 0, 20)),
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.twoFifoMessages().processing(1, 0, 10).processing(1, 0, 20)),
+                        events -> events.twoFifoMessages().processing(1, 0, 10).processing(1, 0, 20)),
                 // A change of leader forgot that the first one was done, or that a living consumer has it.
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.twoFifoMessages()
+                        events -> events.twoFifoMessages()
                                 .processing(1, 0, 10)
                                 .processed(1, 0, 11)
                                 .processing(1, 1, 12)
                                 .processing(2, 0, 50_000)),
-                badHistory(GuaranteeViolation.AT_ONCE, story -> {
-                    story.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 41_000);
-                    story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
+                badHistory(GuaranteeViolation.AT_ONCE, events -> {
+                    events.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 41_000);
+                    events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
                 }),
-                // What was on its way may come again, but not at once.
-                badHistory(GuaranteeViolation.AT_ONCE, story -> {
-                    story.twoFifoMessages().processing(1, 0, 13_000).processing(2, 0, 16_000);
-                    story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
+                // A message that was in flight during a fault may be redelivered, but not immediately.
+                badHistory(GuaranteeViolation.AT_ONCE, events -> {
+                    events.twoFifoMessages().processing(1, 0, 13_000).processing(2, 0, 16_000);
+                    events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
                 }),
-                // A client that stands still for a moment is not gone.
-                badHistory(GuaranteeViolation.AT_ONCE, story -> {
-                    story.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 18_000);
-                    story.history.onClientPaused(1, 11_000 * NANOS_PER_MILLI, 17_000 * NANOS_PER_MILLI);
+                // A briefly paused client has not disconnected.
+                badHistory(GuaranteeViolation.AT_ONCE, events -> {
+                    events.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 18_000);
+                    events.history.onClientPaused(1, 11_000 * NANOS_PER_MILLI, 17_000 * NANOS_PER_MILLI);
                 }),
                 // One message group in two queues.
-                badHistory(GuaranteeViolation.DISORDER, story -> {
-                    story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
-                    story.add(HistoryEvent.foundInQueue(0, 0, 0)).add(HistoryEvent.foundInQueue(1, 0, 1));
+                badHistory(GuaranteeViolation.DISORDER, events -> {
+                    events.sent(0, SEQUENCE, 3, 1, 0).sent(1, SEQUENCE, 3, 2, 0);
+                    events.add(HistoryEvent.foundInQueue(0, 0, 0)).add(HistoryEvent.foundInQueue(1, 0, 1));
                 }),
                 badHistory(
                         GuaranteeViolation.SKIPPED,
-                        story -> story.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                        events -> events.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, 1, 0, 4))
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 4))
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 6))),
                 badHistory(
                         GuaranteeViolation.SKIPPED,
-                        story -> story.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, 1, 0, 4))
+                        events -> events.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, 1, 0, 4))
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 3))),
                 badHistory(
                         GuaranteeViolation.BACKWARDS,
-                        story -> story.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, 0, 10, 5))
+                        events -> events.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, 0, 10, 5))
                                 .add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, 0, 4, 6))),
                 badHistory(
                         GuaranteeViolation.AFTER_ACK,
-                        story -> story.normalHistory(0, 0)
-                                .acked(ChaosConsumerGroup.SIMPLE, 0, 10, 11)
-                                .delivered(ChaosConsumerGroup.SIMPLE, 0, 12, 13)),
-                // All of them come again to push consumers, long after they were done.
-                badHistory(GuaranteeViolation.AFTER_ACK, story -> {
+                        events -> events.normalHistory(0, 0)
+                                .acked(SIMPLE, 0, 10, 11)
+                                .delivered(SIMPLE, 0, 12, 13)),
+                // All messages are redelivered to push consumers long after their acknowledgement.
+                badHistory(GuaranteeViolation.AFTER_ACK, events -> {
                     for (int i = 0; i < 200; i++) {
-                        story.sent(i, ChaosMessageKind.SEQUENCE, i, i, 0)
-                                .delivered(ChaosConsumerGroup.ORDERED, i, i, i);
-                        story.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * NANOS_PER_MILLI))
+                        events.sent(i, SEQUENCE, i, i, 0).delivered(ChaosConsumerGroup.ORDERED, i, i, i);
+                        events.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * NANOS_PER_MILLI))
                                 .delivered(ChaosConsumerGroup.ORDERED, i, i, i + 60_000);
                     }
                 }),
                 badHistory(
                         GuaranteeViolation.PROCESSED_TWICE,
-                        story -> story.sent(0, ChaosMessageKind.FAILING, 1)
+                        events -> events.sent(0, FAILING, 1)
                                 .stored(0, 0, 2)
                                 .delivered(ChaosConsumerGroup.PROCESSING, 0, 3, 4)
                                 .delivered(ChaosConsumerGroup.PROCESSING, 0, 5, 6)),
                 badHistory(
                         GuaranteeViolation.LETTER_LOST,
-                        story -> story.sent(0, ChaosMessageKind.FAILING, 1).stored(0, 0, 2)),
+                        events -> events.sent(0, FAILING, 1).stored(0, 0, 2)),
                 badHistory(
                         GuaranteeViolation.LETTER_TWICE,
-                        story -> story.sent(0, ChaosMessageKind.FAILING, 1)
+                        events -> events.sent(0, FAILING, 1)
                                 .stored(0, 0, 2)
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.REFUSING, 0))
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.REFUSING, 0))),
                 // An operator moved the first one, and it is nowhere.
                 badHistory(
                         GuaranteeViolation.LETTER_LOST,
-                        story -> story.sent(0, ChaosMessageKind.STUCK, 1)
+                        events -> events.sent(0, ChaosMessageKind.STUCK, 1)
                                 .stored(0, 0, 2)
                                 .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)),
-                // It ended its consumers, and took the next one along, which none of them has seen.
+                // The first message crashed its consumers, and the next was dead-lettered without a delivery.
                 badHistory(
                         GuaranteeViolation.LETTER_EARLY,
-                        story -> story.sent(0, ChaosMessageKind.STUCK, 1)
+                        events -> events.sent(0, ChaosMessageKind.STUCK, 1)
                                 .sent(1, ChaosMessageKind.WAITING, 2)
                                 .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)
                                 .delivered(ChaosConsumerGroup.STUCK, 0, 5, 6)
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 1))),
-                // The first one is out of the way, and the next one still does not come.
+                // The first message was dead-lettered, but the next is still not delivered.
                 badHistory(
                         GuaranteeViolation.UNDELIVERED,
-                        story -> story.sent(0, ChaosMessageKind.STUCK, 1)
+                        events -> events.sent(0, ChaosMessageKind.STUCK, 1)
                                 .sent(1, ChaosMessageKind.WAITING, 2)
                                 .stored(1, 1, 3)
                                 .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)
@@ -333,15 +332,15 @@ class ChaosHistoryCheckerTest {
     @ParameterizedTest
     @MethodSource("badHistories")
     void eachAnomalyIsFound(GuaranteeViolation anomaly, Consumer<HistoryBuilder> bad) {
-        HistoryBuilder story = new HistoryBuilder();
+        HistoryBuilder events = new HistoryBuilder();
 
-        bad.accept(story);
-        story.history.finish(GROUPS, true);
+        bad.accept(events);
+        events.history.finish(GROUPS, true);
 
-        assertThat(story.history.anomalies().count(anomaly))
+        assertThat(events.history.anomalies().count(anomaly))
                 .as(anomaly.description())
                 .isPositive();
-        assertThat(story.history.anomalies().examples())
+        assertThat(events.history.anomalies().examples())
                 .anySatisfy(example -> assertThat(example.kind()).isEqualTo(anomaly));
     }
 
@@ -356,108 +355,99 @@ class ChaosHistoryCheckerTest {
 
     @Test
     void sendWithUnknownOutcomeMayOrMayNotBeStored() {
-        HistoryBuilder story =
-                new HistoryBuilder().sent(0, ChaosMessageKind.ORDERED, 1).sent(1, ChaosMessageKind.ORDERED, 2);
-        story.add(HistoryEvent.sendUnknown(0, 3))
+        HistoryBuilder events = new HistoryBuilder().sent(0, ORDERED, 1).sent(1, ORDERED, 2);
+        events.add(HistoryEvent.sendUnknown(0, 3))
                 .add(HistoryEvent.sendUnknown(1, 3))
                 .foundInQueue(0, 0)
-                .delivered(ChaosConsumerGroup.SIMPLE, 0, 4, 5);
+                .delivered(SIMPLE, 0, 4, 5);
 
-        ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
+        ChaosHistoryChecker.Totals totals = events.history.finish(GROUPS, true);
 
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        assertThat(events.history.anomalies().isEmpty()).isTrue();
         assertThat(totals.unknown()).isEqualTo(2);
         assertThat(totals.unknownButStored()).isEqualTo(1);
     }
 
     @Test
     void onlyDeletedMessagesThatAConsumerGroupMissedMustBeCounted() {
-        HistoryBuilder story = new HistoryBuilder();
+        HistoryBuilder events = new HistoryBuilder();
 
-        story.trimThreeMessages(1);
+        events.trimThreeMessages(1);
 
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        assertThat(events.history.anomalies().isEmpty()).isTrue();
+    }
+
+    /** Stores two messages, of which retention deletes the first. */
+    private static HistoryBuilder firstOfTwoTrimmed() {
+        HistoryBuilder events = new HistoryBuilder();
+        events.sent(0, ORDERED, 1).stored(0, 0, 2).normalHistory(1, 1);
+        events.history.onTrimmed(0, 1);
+        return events.foundInQueue(1, 1);
     }
 
     @Test
     void messageDeletedByRetentionIsNotLost() {
-        HistoryBuilder story = new HistoryBuilder()
-                .sent(0, ChaosMessageKind.ORDERED, 1)
-                .stored(0, 0, 2)
-                .normalHistory(1, 1);
-        story.history.onTrimmed(0, 1);
-        story.foundInQueue(1, 1);
-
-        story.assertNoViolation();
+        firstOfTwoTrimmed().assertNoViolation();
     }
 
     /** A group had the first one when its part of the log was deleted. The second one is still there. */
     @Test
     void messageDeletedByRetentionMayBeDeadLetteredAndIsNotAwaited() {
-        HistoryBuilder story = new HistoryBuilder()
-                .sent(0, ChaosMessageKind.ORDERED, 1)
-                .stored(0, 0, 2)
-                .normalHistory(1, 1);
-        story.history.onTrimmed(0, 1);
-        story.foundInQueue(1, 1)
-                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 0))
-                .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 1));
+        HistoryBuilder events =
+                firstOfTwoTrimmed().add(HistoryEvent.deadLettered(SIMPLE, 0)).add(HistoryEvent.deadLettered(SIMPLE, 1));
 
-        assertThat(story.history.outstandingCount(GROUPS)).isZero();
-        story.assertViolations(GuaranteeViolation.LETTER_EARLY, 1);
+        assertThat(events.history.outstandingCount(GROUPS)).isZero();
+        events.assertViolations(GuaranteeViolation.LETTER_EARLY, 1);
     }
 
     /** It was recalled, delivered all the same, and then the log lost it. */
     @Test
     void messageDeletedByRetentionIsCheckedByItsDeliveries() {
-        HistoryBuilder story =
-                new HistoryBuilder().sent(0, ChaosMessageKind.LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
-        story.delivered(ChaosConsumerGroup.SIMPLE, 0, 5, 6).normalHistory(1, 1);
-        story.history.onTrimmed(0, 1);
-        story.foundInQueue(1, 1);
+        HistoryBuilder events = new HistoryBuilder().sent(0, LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
+        events.delivered(SIMPLE, 0, 5, 6).normalHistory(1, 1);
+        events.history.onTrimmed(0, 1);
+        events.foundInQueue(1, 1);
 
-        story.assertViolations(GuaranteeViolation.ABORTED, 1);
+        events.assertViolations(GuaranteeViolation.ABORTED, 1);
     }
 
-    /** Acknowledged without a place, long after all that retention took. */
+    /** The send was acknowledged without an offset, long after the messages that retention deleted. */
     @Test
     void missingMessageNewerThanTheTrimIsLost() {
-        HistoryBuilder story = new HistoryBuilder()
+        HistoryBuilder events = new HistoryBuilder()
                 .sent(0, ChaosMessageKind.PLAIN, 1)
                 .stored(0, 0, 2)
                 .normalHistory(1, 1);
-        story.sent(2, ChaosMessageKind.PLAIN, 5_000).add(HistoryEvent.stored(2, 5_001 * NANOS_PER_MILLI));
-        story.history.onTrimmed(0, 1);
-        story.foundInQueue(1, 1);
+        events.sent(2, ChaosMessageKind.PLAIN, 5_000).add(HistoryEvent.stored(2, 5_001 * NANOS_PER_MILLI));
+        events.history.onTrimmed(0, 1);
+        events.foundInQueue(1, 1);
 
-        story.assertViolations(GuaranteeViolation.LOST, 1);
+        events.assertViolations(GuaranteeViolation.LOST, 1);
     }
 
     @Test
     void pullConsumerMaySkipMessagesDeletedByRetention() {
-        HistoryBuilder story = new HistoryBuilder()
+        HistoryBuilder events = new HistoryBuilder()
                 .add(HistoryEvent.readStarted(ChaosConsumerGroup.SHARED, 1, 0, 0))
                 .add(HistoryEvent.polled(ChaosConsumerGroup.SHARED, 1, 0, 7));
-        story.history.onTrimmed(0, 7);
+        events.history.onTrimmed(0, 7);
 
-        story.assertNoViolation();
+        events.assertNoViolation();
     }
 
     @Test
     void messageGroupContinuesAfterAMessageIsProcessed() {
-        HistoryBuilder story = new HistoryBuilder()
-                .sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0)
-                .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
+        HistoryBuilder events = new HistoryBuilder().sent(0, SEQUENCE, 3, 1, 0).sent(1, SEQUENCE, 3, 2, 0);
         // The first acknowledgement was lost, and the message came again.
-        story.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
+        events.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
                 .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 0, 5 * NANOS_PER_MILLI));
-        story.delivered(ChaosConsumerGroup.ORDERED, 1, 6, 7)
+        events.delivered(ChaosConsumerGroup.ORDERED, 1, 6, 7)
                 .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 1, 8 * NANOS_PER_MILLI))
                 .delivered(ChaosConsumerGroup.ORDERED, 0, 8, 9)
                 .foundInQueue(0, 0)
                 .foundInQueue(1, 1);
 
-        story.assertNoViolation();
+        events.assertNoViolation();
     }
 
     private static HistoryBuilder duplicateDelivery() {
@@ -483,11 +473,10 @@ class ChaosHistoryCheckerTest {
     void redeliveryIsAllowedIfTheFirstDeliveryAppearsLost(Consumer<ChaosHistoryChecker> excuse) {
         HistoryBuilder good = duplicateDelivery();
         excuse.accept(good.history);
-        good.history.finish(GROUPS, true);
         HistoryBuilder bad = duplicateDelivery();
         bad.history.finish(GROUPS, true);
 
-        assertThat(good.history.anomalies().isEmpty()).isTrue();
+        good.assertNoViolation();
         assertThat(bad.history.anomalies().count(GuaranteeViolation.AT_ONCE)).isPositive();
     }
 
@@ -502,52 +491,52 @@ class ChaosHistoryCheckerTest {
     })
     void failoverShortensOnlyRecentLeasesThatCannotBeRenewed(
             ChaosConsumerGroup group, long electionSecond, long redeliverySecond, long violations) {
-        HistoryBuilder story = new HistoryBuilder().twoFifoMessages();
+        HistoryBuilder events = new HistoryBuilder().twoFifoMessages();
         for (long millis : new long[] {10_000, redeliverySecond * 1000}) {
-            story.add(HistoryEvent.delivered(group, 0, 0, millis * NANOS_PER_MILLI, millis)
+            events.add(HistoryEvent.delivered(group, 0, 0, millis * NANOS_PER_MILLI, millis)
                     .withClient(1));
         }
-        story.history.onLeaderChanged(electionSecond * 1000 * NANOS_PER_MILLI);
+        events.history.onLeaderChanged(electionSecond * 1000 * NANOS_PER_MILLI);
 
-        story.assertViolations(GuaranteeViolation.AT_ONCE, violations);
+        events.assertViolations(GuaranteeViolation.AT_ONCE, violations);
     }
 
     /** The consumer works on the first copy still when it is done with the second one. */
     @Test
     void messageGroupContinuesAfterARedeliveryToTheSameConsumer() {
-        HistoryBuilder story =
+        HistoryBuilder events =
                 new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
-        story.processed(1, 0, 44_010)
+        events.processed(1, 0, 44_010)
                 .processing(1, 1, 44_300)
                 .processed(1, 1, 44_310)
                 .processed(1, 0, 53_000);
-        story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
+        events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
 
-        story.assertNoViolation();
+        events.assertNoViolation();
     }
 
     @Test
     void duplicateMayBeRetriedWhileTheSameConsumerProcessesTheOriginal() {
-        HistoryBuilder story =
+        HistoryBuilder events =
                 new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
-        story.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * NANOS_PER_MILLI)
+        events.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * NANOS_PER_MILLI)
                 .withClient(1));
-        story.processing(1, 0, 45_000).processed(1, 0, 45_010);
-        story.processing(1, 1, 45_300).processed(1, 1, 45_310).processed(1, 0, 53_000);
-        story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
+        events.processing(1, 0, 45_000).processed(1, 0, 45_010);
+        events.processing(1, 1, 45_300).processed(1, 1, 45_310).processed(1, 0, 53_000);
+        events.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
 
-        story.assertNoViolation();
+        events.assertNoViolation();
     }
 
-    /** One message ended both of its consumers, or an operator moved it: the next one came after it. */
+    /** The first message crashed both of its consumers, or an operator moved it. */
     @Test
     void messageGroupContinuesAfterADeadLetter() {
-        HistoryBuilder story =
+        HistoryBuilder events =
                 new HistoryBuilder().sent(0, ChaosMessageKind.STUCK, 1).sent(1, ChaosMessageKind.WAITING, 2);
-        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 3 * NANOS_PER_MILLI, 3)
+        events.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 3 * NANOS_PER_MILLI, 3)
                 .withClient(1));
-        story.history.onClientExit(1, 4 * NANOS_PER_MILLI);
-        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * NANOS_PER_MILLI, 5)
+        events.history.onClientExit(1, 4 * NANOS_PER_MILLI);
+        events.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * NANOS_PER_MILLI, 5)
                         .withClient(2))
                 .add(HistoryEvent.failed(ChaosConsumerGroup.STUCK, 0, 6 * NANOS_PER_MILLI)
                         .withClient(2))
@@ -557,7 +546,7 @@ class ChaosHistoryCheckerTest {
                 .foundInQueue(0, 0)
                 .foundInQueue(1, 1);
 
-        story.assertNoViolation();
+        events.assertNoViolation();
     }
 
     /** Good histories pass, and any single change to what is stored is found. */
@@ -566,19 +555,18 @@ class ChaosHistoryCheckerTest {
     void anyMutationOfAValidHistoryIsDetected(int change) {
         for (int seed = 1; seed <= 100; seed++) {
             Random random = new Random(seed);
-            HistoryBuilder story = new HistoryBuilder();
+            HistoryBuilder events = new HistoryBuilder();
             List<Long> log = new ArrayList<>();
             int[] numbers = new int[3];
             for (int i = 0; i < 60; i++) {
                 int producer = random.nextInt(3);
                 long id = (long) producer << 32 | numbers[producer]++;
-                story.sent(id, ChaosMessageKind.ORDERED, 10L * i);
+                events.sent(id, ORDERED, 10L * i);
                 if (random.nextInt(5) == 0) {
-                    story.add(HistoryEvent.notStored(id, (10L * i + 1) * NANOS_PER_MILLI));
+                    events.add(HistoryEvent.notStored(id, (10L * i + 1) * NANOS_PER_MILLI));
                     continue;
                 }
-                story.stored(id, log.size(), 10 * i + 1)
-                        .delivered(ChaosConsumerGroup.SIMPLE, id, 10 * i + 2, 10 * i + 3);
+                events.stored(id, log.size(), 10 * i + 1).delivered(SIMPLE, id, 10 * i + 2, 10 * i + 3);
                 log.add(id);
             }
             int at = random.nextInt(log.size() - 1);
@@ -590,11 +578,11 @@ class ChaosHistoryCheckerTest {
             }
 
             for (int offset = 0; offset < log.size(); offset++) {
-                story.foundInQueue(offset, log.get(offset));
+                events.foundInQueue(offset, log.get(offset));
             }
-            story.history.finish(GROUPS, true);
+            events.history.finish(GROUPS, true);
 
-            assertThat(story.history.anomalies().isEmpty()).as("seed %d", seed).isEqualTo(change == 0);
+            assertThat(events.history.anomalies().isEmpty()).as("seed %d", seed).isEqualTo(change == 0);
         }
     }
 
@@ -616,21 +604,19 @@ class ChaosHistoryCheckerTest {
     void longRunsFitIntoMemory() {
         int messages = LongRun.ENABLED ? 2_500_000 : 200_000;
         long bytesBefore = retainedBytes();
-        HistoryBuilder story = new HistoryBuilder();
+        HistoryBuilder events = new HistoryBuilder();
         for (int i = 0; i < messages; i++) {
-            story.sent(i, ChaosMessageKind.ORDERED, i / 100)
-                    .stored(i, i, i / 100)
-                    .delivered(ChaosConsumerGroup.SIMPLE, i, i / 100, i / 100 + 1);
-            story.foundInQueue(i, i);
+            events.sent(i, ORDERED, i / 100).stored(i, i, i / 100).delivered(SIMPLE, i, i / 100, i / 100 + 1);
+            events.foundInQueue(i, i);
         }
 
-        ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
+        ChaosHistoryChecker.Totals totals = events.history.finish(GROUPS, true);
 
         assertThat((retainedBytes() - bytesBefore) / messages)
                 .as("bytes per message")
                 .isLessThan(200);
         assertThat(totals.stored()).isEqualTo(messages);
-        assertThat(story.history.anomalies().isEmpty()).isTrue();
+        assertThat(events.history.anomalies().isEmpty()).isTrue();
     }
 
     private static long retainedBytes() {
