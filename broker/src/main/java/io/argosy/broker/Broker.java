@@ -184,6 +184,10 @@ public final class Broker implements AutoCloseable {
         replica.serverMetrics.beforeScrape(metrics.registerUnread(
                 new UnreadMessageMetrics.Sources(topics, leader.deletionMonitor(), leader::topicsAtRisk)));
         replica.serverMetrics.beforeScrape(metrics.registerLogSpace(leader.space(), topics));
+        metrics.total(
+                "argosy.log.throttled",
+                "Responses to sends that were delayed so that a trim can free space in time",
+                leader.gate().throttle()::delayedCount);
         BackupMetrics.register(metrics, leader.archiver(), state.backup());
         metrics.registerPending(
                 state.pending(), () -> leader.leadership().view().isLeader(), replica.context.clock);

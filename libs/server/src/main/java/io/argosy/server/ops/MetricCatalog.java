@@ -104,6 +104,9 @@ public final class MetricCatalog {
                     "argosy_log_free_bytes",
                     "Limit of the log minus its size. The oldest messages are deleted once less than a quarter of the"
                             + " limit is free"),
+            counter(
+                    "argosy_log_throttled_total",
+                    "Responses to sends that were delayed so that a trim can free space in time"),
             gauge("argosy_reserve_pool_bytes", "Size of the reserve pool; 0 below feature level 16"),
             gauge("argosy_reserve_pool_used_bytes", "Unread bytes of all protected topics"),
             gauge(
