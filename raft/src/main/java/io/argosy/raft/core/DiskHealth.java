@@ -13,11 +13,14 @@ final class DiskHealth {
     /** How many minimum election timeouts a slow disk may lag. A shorter lag delays sends less than a leader change. */
     private static final int LAG_TIMEOUTS = 4;
 
+    private static final int SLOW_GRACE_TIMEOUTS = 40;
+
     private final long electionMinNanos;
     private final long electionMaxNanos;
 
     private boolean slow;
     private long notSlowSinceNanos;
+    private long onlyThisSlowSinceNanos;
 
     // A commit index that this disk has yet to reach, and when it was observed.
     private long awaitedIndex;
@@ -49,16 +52,20 @@ final class DiskHealth {
         }
     }
 
-    void updateLag(long commitIndex, long durableIndex, long nowNanos) {
+    void updateLag(long commitIndex, long durableIndex, boolean onlyThisSlow, long nowNanos) {
+        if (!onlyThisSlow) {
+            onlyThisSlowSinceNanos = nowNanos;
+        }
         if (durableIndex >= awaitedIndex) {
             awaitedIndex = commitIndex;
             awaitedSinceNanos = nowNanos;
         }
     }
 
-    /** Returns whether this disk is slow, and still lacks an entry that a majority of the voters wrote long ago. */
-    boolean lagsBehindMajority(long nowNanos) {
-        return slow && nowNanos - awaitedSinceNanos > LAG_TIMEOUTS * electionMinNanos;
+    /** Returns whether this disk lacks an entry that was committed long ago, or has long been the only slow one. */
+    boolean delaysSendsTooLong(long nowNanos) {
+        return nowNanos - awaitedSinceNanos > LAG_TIMEOUTS * electionMinNanos
+                || nowNanos - onlyThisSlowSinceNanos > SLOW_GRACE_TIMEOUTS * electionMinNanos;
     }
 
     void full(boolean fullNow, long nowNanos) {

@@ -13,6 +13,7 @@ import io.argosy.raft.core.RaftMessage.HeartbeatResponse;
 import io.argosy.raft.core.RaftMessage.SnapshotOffer;
 import io.argosy.raft.core.RaftOutput.LogRead;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -481,6 +482,15 @@ final class LogReplicator {
             }
         }
         return heard >= quorum.majority();
+    }
+
+    /** Returns whether another voter has a healthy disk, accepts entries, and has responded within the time span. */
+    boolean hasHealthySuccessor(long nowNanos, long spanNanos) {
+        return Arrays.stream(peers)
+                .anyMatch(peer -> peer.voter
+                        && !peer.diskSlow
+                        && peer.state == ReplicationState.REPLICATE
+                        && nowNanos - peer.lastSeenNanos < spanNanos);
     }
 
     /**

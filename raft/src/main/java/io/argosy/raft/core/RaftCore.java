@@ -401,9 +401,11 @@ public final class RaftCore {
     public void onDiskLatency(long oldestPendingNanos, long nowNanos) {
         readClock(nowNanos);
         disk.updateSlowness(oldestPendingNanos, this.nowNanos);
-        disk.updateLag(commitIndex, durability.durableIndex(), this.nowNanos);
+        boolean onlyThisSlow =
+                disk.isSlow() && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos());
+        disk.updateLag(commitIndex, durability.durableIndex(), onlyThisSlow, this.nowNanos);
         boolean stalled = oldestPendingNanos > 10 * config.electionMinNanos();
-        if (stalled || disk.lagsBehindMajority(this.nowNanos)) {
+        if (stalled || (onlyThisSlow && disk.delaysSendsTooLong(this.nowNanos))) {
             resign(RoleChangeReason.SLOW_DISK);
         }
     }

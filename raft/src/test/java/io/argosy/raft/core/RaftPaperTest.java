@@ -1272,8 +1272,33 @@ class RaftPaperTest {
         }
 
         @Test
+        void leaderResignsIfOnlyItsDiskStaysSlow() {
+            RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.core.onDiskLatency(0, node.now());
+
+            for (long millis = 0; millis <= 12_000; millis += 10) {
+                assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
+                node.ackHeartbeat(TWO, 0);
+                node.tickFor(10);
+                node.core.onDiskLatency(500 * MILLI, node.now());
+            }
+
+            assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
+        }
+
+        @Test
         void leaderResignsIfItsDiskHangsButNotIfAllDisksAreSlow() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
+            node.propose(10);
+            node.takeEffects();
+            // The followers finish this write just before the stall.
+            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackAppend(THREE, 13, node.core.lastIndex());
+            for (long millis = 0; millis < 3_000; millis += 10) {
+                node.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
+                node.tickFor(10);
+                node.core.onDiskLatency(millis * MILLI, node.now());
+            }
 
             node.core.onDiskLatency(2_999 * MILLI, node.now());
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
