@@ -277,7 +277,7 @@ public final class ProtoMessageValidator {
     /**
      * Validates a nested Digest, Timestamp, Duration or DeadLetterQueue message. Each of these types has two fields.
      *
-     * @param varints how many of the fields, counted from the first, are numbers; a remaining field is a string
+     * @param varints how many of the fields, counted from the first, are numbers; the remaining fields are strings
      */
     private void scanNestedMessage(int outerTag, int varints, String name, String stringName) {
         requireFirstSystemField(outerTag);

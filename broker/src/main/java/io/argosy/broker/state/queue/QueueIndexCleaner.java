@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
 final class QueueIndexCleaner {
 
     private static final int VISITS_PER_BATCH = 8;
+    private static final int VISITS_MAX = 128;
     private static final int KEYS_PER_VISIT = 128;
 
     /** Batches grow and become fewer under load, so a large batch gets additional visits. */
-    private static final int APPENDS_PER_VISIT = 32;
+    private static final int APPENDED_QUEUES_PER_VISIT = 32;
     /**
      * The maximum number of a queue's keys that are deleted one by one; more are deleted with one RocksDB range
      * deletion. Many single tombstones slow down scans. Range tombstones are costly too, because RocksDB re-sorts all
@@ -76,7 +77,7 @@ final class QueueIndexCleaner {
      * @param appendedQueues the number of queues to which the batch has appended
      */
     void run(StateStore store, StateStore.Batch batch, int appendedQueues) {
-        for (int visitsLeft = VISITS_PER_BATCH + appendedQueues / APPENDS_PER_VISIT;
+        for (int visitsLeft = Math.min(VISITS_MAX, VISITS_PER_BATCH + appendedQueues / APPENDED_QUEUES_PER_VISIT);
                 visitsLeft > 0 && position.isPresent(); ) {
             Scan scan = new Scan(visitsLeft);
             store.scan(Family.QUEUE_INDEX, position.get(), END_KEY, scan);

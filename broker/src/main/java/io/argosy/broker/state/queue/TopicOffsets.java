@@ -84,8 +84,9 @@ final class TopicOffsets {
             more.visibleEnds.set(i, visibleEnds.get(i));
             more.visibleBytes.set(i, visibleBytes.get(i));
             more.nextBytes[i] = nextBytes[i];
-            more.minOffsets.set(i, minOffsets.get(i));
+            // The generation comes first, or a concurrent update could mark the old minimum as current.
             more.minOffsetGeneration.set(i, minOffsetGeneration.get(i));
+            more.minOffsets.set(i, minOffsets.get(i));
             more.nextOffsets[i] = nextOffsets[i];
             more.dirty[i] = dirty[i];
         }

@@ -154,7 +154,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return topic.topicId() >= loadedIdsEnd;
     }
 
-    /** Returns the range of the retention periods that apply at the given time; empty if there are no topics. */
+    /** Returns the range of the retention periods at the given time, including those of soft-deleted topics. */
     public Optional<RetentionRange> retentions(long millis) {
         Duration minRetention = null;
         Duration maxRetention = null;

@@ -177,12 +177,12 @@ class RemotingResponsesTest {
 
     @Test
     void handlerThatIsNotReadyReportsWhatItWaitsFor() throws Exception {
-        server.closed = Optional.of("an upgrade is under way");
+        server.closed = Optional.of("an upgrade is in progress");
         try (TestRemotingServer.Client client = server.connect()) {
             RemotingFrame rejected = client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "");
 
             assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ERROR);
-            assertThat(rejected.remark()).contains("an upgrade is under way");
+            assertThat(rejected.remark()).contains("an upgrade is in progress");
             server.closed = Optional.empty();
             assertThat(client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "").code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);

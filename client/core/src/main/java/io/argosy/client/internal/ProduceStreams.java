@@ -357,7 +357,7 @@ public final class ProduceStreams implements AutoCloseable {
     private final class Stream implements GrpcCall.Listener<ProduceResponse> {
         private final HostPort server;
         private final GrpcCall<OutboundProduceRequest, ProduceResponse> call;
-        private final Map<Long, PendingBatch> inFlight = new LinkedHashMap<>();
+        private final Map<Long, PendingBatch> inFlight = new LinkedHashMap<>(); // Oldest first.
         private long lastCorrelationId;
 
         /**
