@@ -18,11 +18,11 @@ import java.util.function.ToDoubleFunction;
  *
  * @param queues the number of queues to which the producer sends in turn
  * @param rounds the number of rounds before the level is raised, and again afterwards
- * @param scale the factor by which durations are multiplied
+ * @param durationFactor the factor by which durations are multiplied
  */
-record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rounds, double scale) {
+record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rounds, double durationFactor) {
 
-    private static final int LEVEL_WITHOUT_ACCOUNTING = 15;
+    private static final int FEATURE_LEVEL_WITHOUT_ACCOUNTING = 15;
     private static final String TOPIC = "accounting";
     private static final int BODY_BYTES = 1024;
 
@@ -43,14 +43,15 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
     /**
      * The result of one broker in one round. CPU times are per message.
      *
-     * @param threadsMicros the part of {@code serverMicros} that {@link #ACCOUNTING_THREADS} use
+     * @param accountingCpuMicros the part of {@code serverCpuMicros} that {@link #ACCOUNTING_THREADS} use
      */
-    private record Run(double messagesPerSecond, double clientMicros, double serverMicros, double threadsMicros) {}
+    private record Run(
+            double messagesPerSecond, double clientCpuMicros, double serverCpuMicros, double accountingCpuMicros) {}
 
     private record Round(Run control, Run subject) {
 
-        double ratio(ToDoubleFunction<Run> figure) {
-            return figure.applyAsDouble(subject) / figure.applyAsDouble(control);
+        double subjectToControlRatio(ToDoubleFunction<Run> metric) {
+            return metric.applyAsDouble(subject) / metric.applyAsDouble(control);
         }
     }
 
@@ -65,10 +66,10 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
             raised.runCli("raft", "features", "--raise");
             after = measure(control, subject, SETTLING_ROUNDS, true);
         }
-        summarize("messages/s", before, after, Run::messagesPerSecond);
-        summarize("client CPU microseconds per message", before, after, Run::clientMicros);
-        summarize("server CPU microseconds per message", before, after, Run::serverMicros);
-        summarize("of these, in the applier and retention", before, after, Run::threadsMicros);
+        printSummary("messages/s", before, after, Run::messagesPerSecond);
+        printSummary("client CPU microseconds per message", before, after, Run::clientCpuMicros);
+        printSummary("server CPU microseconds per message", before, after, Run::serverCpuMicros);
+        printSummary("of these, in the applier and retention", before, after, Run::accountingCpuMicros);
     }
 
     /** Runs the unmeasured rounds, and then runs and returns the measured ones. */
@@ -84,30 +85,31 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
                 results.add(subjectFirst ? new Round(second, first) : new Round(first, second));
             }
         }
-        if (control.countsBytes() || subject.countsBytes() != subjectCounts) {
-            throw new IOException("the brokers ran at the levels " + control.level() + " and " + subject.level());
+        if (control.isAccountingEnabled() || subject.isAccountingEnabled() != subjectCounts) {
+            throw new IOException(
+                    "the brokers ran at the levels " + control.featureLevel() + " and " + subject.featureLevel());
         }
         return results;
     }
 
-    private static void summarize(String name, List<Round> before, List<Round> after, ToDoubleFunction<Run> figure) {
+    private static void printSummary(String name, List<Round> before, List<Round> after, ToDoubleFunction<Run> metric) {
         System.out.println("    " + name);
-        double ratioBefore = printPhase("before", before, figure);
-        double ratioAfter = printPhase("after", after, figure);
+        double ratioBefore = printPhase("before", before, metric);
+        double ratioAfter = printPhase("after", after, metric);
         System.out.printf(Locale.ROOT, "      change of the ratio: %+.1f %%%n", 100 * ratioAfter / ratioBefore - 100);
     }
 
     /** Prints the figure for both brokers, and returns the median ratio of subject to control. */
-    private static double printPhase(String phase, List<Round> rounds, ToDoubleFunction<Run> figure) {
-        printMedianAndRange(phase + ", control", rounds, round -> figure.applyAsDouble(round.control));
-        printMedianAndRange(phase + ", subject", rounds, round -> figure.applyAsDouble(round.subject));
-        return printMedianAndRange(phase + ", ratio", rounds, round -> round.ratio(figure));
+    private static double printPhase(String phase, List<Round> rounds, ToDoubleFunction<Run> metric) {
+        printMedianAndRange(phase + ", control", rounds, round -> metric.applyAsDouble(round.control));
+        printMedianAndRange(phase + ", subject", rounds, round -> metric.applyAsDouble(round.subject));
+        return printMedianAndRange(phase + ", ratio", rounds, round -> round.subjectToControlRatio(metric));
     }
 
     /** Prints the median and the range, and returns the median. */
-    private static double printMedianAndRange(String name, List<Round> rounds, ToDoubleFunction<Round> figure) {
+    private static double printMedianAndRange(String name, List<Round> rounds, ToDoubleFunction<Round> metric) {
         MedianAndRange values =
-                MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
+                MedianAndRange.of(rounds.stream().mapToDouble(metric).boxed().toList());
         System.out.printf(
                 Locale.ROOT,
                 "      %s: median %.3f, range %.3f to %.3f%n",
@@ -128,34 +130,35 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
         LoadedBroker(String role, ScriptedCluster cluster) throws Exception {
             this.role = role;
             this.cluster = cluster;
-            cluster.holdFeatureLevel(LEVEL_WITHOUT_ACCOUNTING);
+            cluster.capFeatureLevel(FEATURE_LEVEL_WITHOUT_ACCOUNTING);
             cluster.start(Map.of("ARGOSY_RAFT_MAX_BYTES", "4GiB"));
             driver = cluster.openDriver();
             driver.createTopic(TOPIC, queues);
             sender = driver.sender();
         }
 
-        int level() throws IOException, InterruptedException {
+        int featureLevel() throws IOException, InterruptedException {
             return cluster.leaderMetrics()
                     .getOrDefault("argosy_feature_level", 0.0)
                     .intValue();
         }
 
-        boolean countsBytes() throws IOException, InterruptedException {
-            return level() > LEVEL_WITHOUT_ACCOUNTING;
+        boolean isAccountingEnabled() throws IOException, InterruptedException {
+            return featureLevel() > FEATURE_LEVEL_WITHOUT_ACCOUNTING;
         }
 
         /** Sends at maximum speed for one round. Rounds below 1 are not printed. */
         Run measure(int round) throws Exception {
             LoadStatistics statistics = new LoadStatistics();
             double threadsBefore = threadCpuSeconds();
-            ResourceUsageMeter.OpenInterval interval = cluster.meter().startInterval();
+            ResourceUsageMeter.OpenInterval interval =
+                    cluster.resourceUsageMeter().startInterval();
             LoadGenerator load = LoadGenerator.start(
                     LoadGenerator.LoadProfile.unthrottled(
                             new SendTargetSelector(List.of(TOPIC), queues, true), BODY_BYTES, 1, 0),
                     List.of(sender),
                     statistics);
-            DeadlineSleeper.seconds(ROUND_SECONDS * scale);
+            DeadlineSleeper.sleepSeconds(ROUND_SECONDS * durationFactor);
             load.finish();
             IntervalMeasurements used = interval.end(statistics.completedCount(), statistics.failedCount());
             if (used.failures() > 0) {
@@ -163,7 +166,7 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
             }
             Run run = new Run(
                     used.rate(),
-                    1e6 * used.client() / used.messages(),
+                    1e6 * used.clientCpu() / used.messages(),
                     1e6 * used.totalServerCpu() / used.messages(),
                     1e6 * (threadCpuSeconds() - threadsBefore) / used.messages());
             if (round > 0) {
@@ -172,18 +175,18 @@ record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rou
                         "    round %2d, %s at level %d: %,8.0f messages/s, CPU microseconds each: client %.2f, server %.2f, applier and retention %.3f, other load %.0f %%%n",
                         round,
                         role,
-                        level(),
+                        featureLevel(),
                         run.messagesPerSecond,
-                        run.clientMicros,
-                        run.serverMicros,
-                        run.threadsMicros,
+                        run.clientCpuMicros,
+                        run.serverCpuMicros,
+                        run.accountingCpuMicros,
                         100 * used.externalCpuShare());
             }
             return run;
         }
 
         private double threadCpuSeconds() throws IOException {
-            return ProcStatReader.ofThisMachine().threads(cluster.leaderPid(), ACCOUNTING_THREADS);
+            return ProcStatReader.ofThisMachine().threadCpuSeconds(cluster.leaderPid(), ACCOUNTING_THREADS);
         }
 
         @Override

@@ -81,7 +81,8 @@ final class ArgosyDriver implements Driver {
         this.setup = setup;
         // This client makes only metadata requests, so it can have a long timeout.
         this.client = client(setup).requestTimeout(METADATA_TIMEOUT).build();
-        this.admin = file(setup, "secretFile").map(secret -> new BenchmarkTopicAdmin(client, secret, peerFiles(setup)));
+        this.admin = fileOption(setup, "secretFile")
+                .map(secret -> new BenchmarkTopicAdmin(client, secret, peerCertificateFiles(setup)));
     }
 
     private enum Kind {
@@ -106,10 +107,10 @@ final class ArgosyDriver implements Driver {
         if (isOptionEnabled(setup, "tlsInsecure")) {
             builder.tlsInsecure();
         }
-        file(setup, "tlsAuthority").ifPresent(builder::trustedCertificates);
+        fileOption(setup, "tlsAuthority").ifPresent(builder::trustedCertificates);
         certificate(setup).ifPresent(files -> builder.certificate(files.certificateChain(), files.key()));
         String user = setup.option("user", "");
-        Optional<Path> secretFile = file(setup, "userSecretFile");
+        Optional<Path> secretFile = fileOption(setup, "userSecretFile");
         if (user.isEmpty() || secretFile.isEmpty()) {
             return builder;
         }
@@ -124,19 +125,19 @@ final class ArgosyDriver implements Driver {
         return Boolean.parseBoolean(setup.option(option, "false"));
     }
 
-    private static Optional<Path> file(Setup setup, String option) {
+    private static Optional<Path> fileOption(Setup setup, String option) {
         return Optional.ofNullable(setup.options().get(option)).map(Path::of);
     }
 
     private static Optional<PemFiles> certificate(Setup setup) {
-        return file(setup, "tlsCertificate")
-                .flatMap(chain -> file(setup, "tlsKey").map(key -> new PemFiles(chain, key)));
+        return fileOption(setup, "tlsCertificate")
+                .flatMap(chain -> fileOption(setup, "tlsKey").map(key -> new PemFiles(chain, key)));
     }
 
     /** Returns the certificate files for admin ports that require a CA-issued certificate. */
-    private static Optional<PeerFiles> peerFiles(Setup setup) {
+    private static Optional<PeerFiles> peerCertificateFiles(Setup setup) {
         return certificate(setup)
-                .flatMap(own -> file(setup, "tlsAuthority").map(authority -> new PeerFiles(own, authority)));
+                .flatMap(own -> fileOption(setup, "tlsAuthority").map(authority -> new PeerFiles(own, authority)));
     }
 
     public static final class Found implements Provider {
@@ -188,7 +189,7 @@ final class ArgosyDriver implements Driver {
                         Compression.valueOf(setup.option("compression", "none").toUpperCase(Locale.ROOT)))
                 .build();
         ProducerSender sender = new ProducerSender(own, producer, kind(), new AtomicInteger());
-        return setup.option("maxBlockMillis", 30_000) == 0 ? sender.prefetchingRoutes() : sender;
+        return setup.option("maxBlockMillis", 30_000) == 0 ? sender.withRoutePrefetch() : sender;
     }
 
     private record CompletionAdapter(Completion completion) implements SendListener {
@@ -241,7 +242,7 @@ final class ArgosyDriver implements Driver {
          * Returns a sender that looks up a topic's queues before its first send to that topic. A producer that is
          * configured never to block would not wait for this metadata by itself.
          */
-        Sender prefetchingRoutes() {
+        Sender withRoutePrefetch() {
             Set<String> known = ConcurrentHashMap.newKeySet();
             ProducerSender inner = this;
             return new Sender() {
@@ -393,7 +394,7 @@ final class ArgosyDriver implements Driver {
     }
 
     @Override
-    public Optional<LogWrites> logWrites() throws Exception {
+    public Optional<LogWrites> logWriteStats() throws Exception {
         String ports = setup.option("opsPorts", "");
         if (ports.isEmpty()) {
             return Optional.empty();

@@ -23,10 +23,10 @@ final class BacklogImpactBenchmark {
      * @param fill the send load that writes the backlog; its message limit is the size of the backlog
      */
     BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile fill) throws Exception {
-        context.create(paced.target());
-        context.create(fill.target());
-        context.printProgress("backlog of %,.1f GB", (double) fill.limit() * fill.bodyBytes() / 1e9);
-        LoadStatistics filled = context.fill(fill);
+        context.createTopics(paced.target());
+        context.createTopics(fill.target());
+        context.printProgress("backlog of %,.1f GB", (double) fill.messageLimit() * fill.bodyBytes() / 1e9);
+        LoadStatistics filled = context.fillTopics(fill);
         LoadStatistics published = new LoadStatistics();
         try (Sender sender = context.driver().sender()) {
             LoadGenerator load = LoadGenerator.start(paced, List.of(sender), published);
@@ -37,14 +37,14 @@ final class BacklogImpactBenchmark {
                 context.printProgress("draining");
                 consumers = context.consume(fill.target(), true, body -> drained.increment());
                 awaitFirstMessage(drained);
-                DeadlineSleeper.seconds(DRAIN_WARM_UP_SECONDS);
+                DeadlineSleeper.sleepSeconds(DRAIN_WARM_UP_SECONDS);
                 long before = drained.sum();
                 long startNanos = System.nanoTime();
                 BenchmarkContext.LoadMeasurement draining = context.measureAfterWarmUp(published);
                 long read = drained.sum() - before;
                 double seconds = (System.nanoTime() - startNanos) / 1e9;
                 BenchmarkResult result = new BenchmarkResult()
-                        .with(draining.slices(), paced.bodyBytes())
+                        .with(draining.intervals(), paced.bodyBytes())
                         .with(draining.latencies());
                 double calmMicros = calm.latencies().getValueAtPercentile(99) / 1e3;
                 double drainMicros = draining.latencies().getValueAtPercentile(99) / 1e3;
@@ -52,7 +52,7 @@ final class BacklogImpactBenchmark {
                 result.with("p99DrainMicros", drainMicros);
                 result.with("p99Ratio", drainMicros / calmMicros);
                 result.with("drainPerSecond", read / seconds);
-                result.with("publishPerSecond", draining.slices().total().rate());
+                result.with("publishPerSecond", draining.intervals().total().rate());
                 result.with("drainedToTheEnd", drained.sum() >= filled.completedCount() ? 1 : 0);
                 result.with("backlogGigabytes", (double) filled.completedCount() * fill.bodyBytes() / 1e9);
                 return result.withMemory(context.meter().residentMebibytes());
@@ -69,7 +69,7 @@ final class BacklogImpactBenchmark {
             if (System.nanoTime() > deadline) {
                 throw new IllegalStateException("no message of the backlog within " + FIRST_MESSAGE_SECONDS_MAX + " s");
             }
-            DeadlineSleeper.seconds(0.05);
+            DeadlineSleeper.sleepSeconds(0.05);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** Measures consumer throughput: fills a topic, then reads it several times, each time in a new consumer group. */
 final class BacklogReadBenchmark {
 
-    private static final long SECONDS_MAX = 300;
+    private static final long DRAIN_SECONDS_MAX = 300;
 
     private final BenchmarkContext context;
 
@@ -20,10 +20,10 @@ final class BacklogReadBenchmark {
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile fill, int times) throws Exception {
-        context.create(fill.target());
+        context.createTopics(fill.target());
 
-        context.printProgress("filling with %,d messages", fill.limit());
-        LoadStatistics counters = context.fill(fill);
+        context.printProgress("filling with %,d messages", fill.messageLimit());
+        LoadStatistics counters = context.fillTopics(fill);
         long stored = counters.completedCount();
         MeasurementSeries slices = new MeasurementSeries();
         List<Double> first = new ArrayList<>();
@@ -31,10 +31,12 @@ final class BacklogReadBenchmark {
             DrainResult drained = drain(fill.target(), stored);
             context.printProgress(
                     "%,12.0f/s, the first message after %,.0f ms%s",
-                    drained.slice.rate(), drained.firstMessageMillis, drained.slice.isUndisturbed() ? "" : "  noisy");
+                    drained.measurements.rate(),
+                    drained.firstMessageMillis,
+                    drained.measurements.isUndisturbed() ? "" : "  noisy");
             // The first read of the topic only warms up the client, so it is not reported unless it is the only read.
             if (i > 1 || times == 1) {
-                slices.add(drained.slice);
+                slices.add(drained.measurements);
                 first.add(drained.firstMessageMillis);
             }
         }
@@ -50,9 +52,9 @@ final class BacklogReadBenchmark {
     /**
      * The result of reading the whole topic once.
      *
-     * @param slice the message count and CPU use between the arrival of the first message and of the last
+     * @param measurements the message count and CPU use between the arrival of the first message and of the last
      */
-    private record DrainResult(IntervalMeasurements slice, double firstMessageMillis) {}
+    private record DrainResult(IntervalMeasurements measurements, double firstMessageMillis) {}
 
     private DrainResult drain(SendTargetSelector target, long expected) throws Exception {
         LongAdder received = new LongAdder();
@@ -70,15 +72,16 @@ final class BacklogReadBenchmark {
             }
         });
         try {
-            if (!begun.await(SECONDS_MAX, TimeUnit.SECONDS)) {
-                throw new IllegalStateException("no message within " + SECONDS_MAX + " s");
+            if (!begun.await(DRAIN_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new IllegalStateException("no message within " + DRAIN_SECONDS_MAX + " s");
             }
             double firstMillis = (System.nanoTime() - startNanos) / 1e6;
             ResourceUsageMeter.OpenInterval stretch = context.meter().startInterval();
-            boolean complete = done.await(SECONDS_MAX, TimeUnit.SECONDS);
+            boolean complete = done.await(DRAIN_SECONDS_MAX, TimeUnit.SECONDS);
             IntervalMeasurements slice = stretch.end(received.sum(), 0);
             if (!complete) {
-                context.printProgress("only %,d of %,d messages within %d s", received.sum(), expected, SECONDS_MAX);
+                context.printProgress(
+                        "only %,d of %,d messages within %d s", received.sum(), expected, DRAIN_SECONDS_MAX);
             }
             return new DrainResult(slice, firstMillis);
         } finally {

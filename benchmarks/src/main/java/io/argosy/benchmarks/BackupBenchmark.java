@@ -43,19 +43,20 @@ final class BackupBenchmark {
     private final BackupBenchmarkCluster.Setup setup;
     private final double megabytesPerSecond;
     private final int rounds;
-    private final double scale;
+    private final double durationAndSizeFactor;
 
-    /** @param scale the factor by which durations and data sizes are multiplied */
-    BackupBenchmark(BackupBenchmarkCluster.Setup setup, double megabytesPerSecond, int rounds, double scale) {
+    /** @param durationAndSizeFactor the factor by which durations and data sizes are multiplied */
+    BackupBenchmark(
+            BackupBenchmarkCluster.Setup setup, double megabytesPerSecond, int rounds, double durationAndSizeFactor) {
         this.setup = setup;
         this.megabytesPerSecond = megabytesPerSecond;
         this.rounds = rounds;
-        this.scale = scale;
+        this.durationAndSizeFactor = durationAndSizeFactor;
     }
 
     /** Compares the latency of sends with and without the backup. */
     void measureLatency(int replicas) throws Exception {
-        new BackupLatencyBenchmark(megabytesPerSecond, scale).run(setup, LOG_SIZE, replicas, rounds);
+        new BackupLatencyBenchmark(megabytesPerSecond, durationAndSizeFactor).run(setup, LOG_SIZE, replicas, rounds);
     }
 
     private static void printRecoveryPoint(Histogram lagMillis) {
@@ -68,13 +69,14 @@ final class BackupBenchmark {
     void measureMemory() throws Exception {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE, REPLICAS);
                 BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
-            DeadlineSleeper.seconds(MEMORY_BASELINE_SECONDS * scale);
+            DeadlineSleeper.sleepSeconds(MEMORY_BASELINE_SECONDS * durationAndSizeFactor);
             double without = cluster.leaderPeakMebibytes();
             print("leader's peak memory without backup: %.0f MiB", without);
             cluster.enableBackup();
             Histogram lagMillis = new Histogram(3);
             for (int tenths = 1; tenths <= 10; tenths++) {
-                double bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale * tenths / 10, lagMillis);
+                double bytes =
+                        awaitBackupSize(cluster, load, BACKUP_BYTES * durationAndSizeFactor * tenths / 10, lagMillis);
                 double peak = cluster.leaderPeakMebibytes();
                 print("with %.2f GB in the backup: %.0f MiB (%+.0f MiB)", bytes / 1e9, peak, peak - without);
             }
@@ -89,7 +91,7 @@ final class BackupBenchmark {
             cluster.enableBackup();
             double bytes;
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
-                bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * scale, new Histogram(3));
+                bytes = awaitBackupSize(cluster, load, BACKUP_BYTES * durationAndSizeFactor, new Histogram(3));
             }
             cluster.killPrimary();
             print("the backup has %.2f GB", bytes / 1e9);
@@ -99,11 +101,12 @@ final class BackupBenchmark {
             }
         }
         summarize("replay per replica, MB/s", replays, ReplicaReplay::megabytesPerSecond);
-        summarize("peak memory after a tenth of the replay, MiB", replays, ReplicaReplay::tenthMebibytes);
-        summarize("peak memory after the whole replay, MiB", replays, ReplicaReplay::endMebibytes);
+        summarize("peak memory after a tenth of the replay, MiB", replays, ReplicaReplay::peakMebibytesAtTenPercent);
+        summarize("peak memory after the whole replay, MiB", replays, ReplicaReplay::peakMebibytesAtEnd);
     }
 
-    private record ReplicaReplay(double megabytesPerSecond, double tenthMebibytes, double endMebibytes) {}
+    private record ReplicaReplay(
+            double megabytesPerSecond, double peakMebibytesAtTenPercent, double peakMebibytesAtEnd) {}
 
     private List<ReplicaReplay> replayRound(int round, BackupBenchmarkCluster cluster, double bytes) throws Exception {
         Map<Integer, Double> tenthMebibytes = new HashMap<>();
@@ -133,7 +136,7 @@ final class BackupBenchmark {
         return List.copyOf(finished.values());
     }
 
-    private record Failover(double lostSeconds, double commandSeconds, double firstSendSeconds) {}
+    private record Failover(double dataLossSeconds, double promoteCommandSeconds, double firstSendSeconds) {}
 
     /** Kills the primary cluster under load, and measures the time to promote its standby cluster. */
     void measurePromotion() throws Exception {
@@ -143,11 +146,11 @@ final class BackupBenchmark {
             failovers.add(failover);
             print(
                     "round %d: command %.1f s, first send %.1f s, lost %.1f s",
-                    round, failover.commandSeconds, failover.firstSendSeconds, failover.lostSeconds);
+                    round, failover.promoteCommandSeconds, failover.firstSendSeconds, failover.dataLossSeconds);
         }
-        summarize("promote command, s", failovers, Failover::commandSeconds);
+        summarize("promote command, s", failovers, Failover::promoteCommandSeconds);
         summarize("from its start to the first acknowledged send, s", failovers, Failover::firstSendSeconds);
-        summarize("from the last restored entry to the kill, s", failovers, Failover::lostSeconds);
+        summarize("from the last restored entry to the kill, s", failovers, Failover::dataLossSeconds);
     }
 
     private Failover measureFailover() throws Exception {
@@ -156,7 +159,7 @@ final class BackupBenchmark {
             cluster.startStandby(LOG_SIZE);
             await("the standby", () -> isStandbyWithin(cluster, Integer.MAX_VALUE));
             try (BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
-                DeadlineSleeper.seconds(STANDBY_FOLLOW_SECONDS * scale);
+                DeadlineSleeper.sleepSeconds(STANDBY_FOLLOW_SECONDS * durationAndSizeFactor);
                 await("the standby to catch up", () -> isStandbyWithin(cluster, STANDBY_LAG_SECONDS_MAX));
                 cluster.killPrimary();
                 Instant killed = Instant.now();
@@ -205,13 +208,13 @@ final class BackupBenchmark {
             if (size >= bytes) {
                 return size;
             }
-            DeadlineSleeper.seconds(SAMPLE_SECONDS);
+            DeadlineSleeper.sleepSeconds(SAMPLE_SECONDS);
         }
     }
 
-    static <T> void summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {
+    static <T> void summarize(String name, List<T> rounds, ToDoubleFunction<T> metric) {
         MedianAndRange values =
-                MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
+                MedianAndRange.of(rounds.stream().mapToDouble(metric).boxed().toList());
         print("%s: median %.1f, range %.1f to %.1f", name, values.median(), values.min(), values.max());
     }
 

@@ -27,15 +27,17 @@ final class BackupBenchmarkCluster implements AutoCloseable {
      * The locations of a run.
      *
      * @param workDirectory the directory for data and logs
-     * @param backup the directory of the backup, which must not exist
+     * @param backupDirectory the directory of the backup, which must not exist
      * @param basePort the name server's port; the replicas use the next 80 ports
      */
-    record Setup(Path workDirectory, Path backup, int basePort) {
+    record Setup(Path workDirectory, Path backupDirectory, int basePort) {
 
         /** Returns the locations of a second cluster that runs at the same time, in place of the standby. */
         Setup forSecondCluster() {
             return new Setup(
-                    workDirectory.resolve("second"), Path.of(backup + "-second"), basePort + 10 * (REPLICAS + 1));
+                    workDirectory.resolve("second"),
+                    Path.of(backupDirectory + "-second"),
+                    basePort + 10 * (REPLICAS + 1));
         }
     }
 
@@ -72,7 +74,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                 "ARGOSY_RAFT_MAX_BYTES",
                 logSize,
                 "ARGOSY_BACKUP_URL",
-                "file:" + setup.backup,
+                "file:" + setup.backupDirectory,
                 "ARGOSY_BACKUP_KEY_FILE",
                 keyFile.toString()));
     }
@@ -132,9 +134,9 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                             "secretFile: " + quoteYaml(primary.secretFile()),
                             "namesrv: 127.0.0.1:" + (setup.basePort + 1),
                             "raft: {maxBytes: " + logSize + "}",
-                            "backup: {url: " + quoteYaml("file:" + setup.backup) + ", keyFile: " + quoteYaml(keyFile)
-                                    + "}",
-                            "restore: {from: " + quoteYaml("file:" + setup.backup) + "}"));
+                            "backup: {url: " + quoteYaml("file:" + setup.backupDirectory) + ", keyFile: "
+                                    + quoteYaml(keyFile) + "}",
+                            "restore: {from: " + quoteYaml("file:" + setup.backupDirectory) + "}"));
             standbys.add(new ProcessBuilder("scripts/argosy", "broker", "--config", config.toString())
                     .redirectErrorStream(true)
                     .redirectOutput(Redirect.appendTo(setup.workDirectory
@@ -176,7 +178,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         deleteStandby();
         primary.close();
         delete(keyFile);
-        delete(setup.backup);
+        delete(setup.backupDirectory);
     }
 
     private static double peakMebibytes(long pid) {

@@ -43,7 +43,7 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
                     new BackupBenchmarkCluster.Setup(options.directory(), backupDirectory, options.basePort()),
                     options.megabytesPerSecondOr(50),
                     options.roundsOr(part == Part.LATENCY ? 40 : 2),
-                    options.scale());
+                    options.scaleFactor());
             switch (part) {
                 case LATENCY -> benchmark.measureLatency(replicas);
                 case MEMORY -> benchmark.measureMemory();

@@ -38,12 +38,13 @@ final class BackupLatencyBenchmark {
     private record Side(BackupBenchmarkCluster cluster, BackupBenchmarkLoad load) {}
 
     /**
-     * @param stealShare the part of the machine's CPU time that its hypervisor withheld
+     * @param cpuStealRatio the part of the machine's CPU time that its hypervisor withheld
      * @param lagSeconds the backup lag at the end of the turn, which shows whether the backup kept up
      */
-    private record Turn(Histogram nanos, double leaderSecondsPerGigabyte, double stealShare, double lagSeconds) {
+    private record Turn(
+            Histogram latencyNanos, double leaderSecondsPerGigabyte, double cpuStealRatio, double lagSeconds) {
         double percentileMillis(double percentile) {
-            return nanos.getValueAtPercentile(percentile) / 1e6;
+            return latencyNanos.getValueAtPercentile(percentile) / 1e6;
         }
     }
 
@@ -54,14 +55,14 @@ final class BackupLatencyBenchmark {
     }
 
     private final double megabytesPerSecond;
-    private final double scale;
+    private final double durationFactor;
     private final List<Round> rounds = new ArrayList<>();
     private final Random random = new Random(1);
 
-    /** @param scale the factor by which durations are multiplied */
-    BackupLatencyBenchmark(double megabytesPerSecond, double scale) {
+    /** @param durationFactor the factor by which durations are multiplied */
+    BackupLatencyBenchmark(double megabytesPerSecond, double durationFactor) {
         this.megabytesPerSecond = megabytesPerSecond;
-        this.scale = scale;
+        this.durationFactor = durationFactor;
     }
 
     void run(BackupBenchmarkCluster.Setup setup, String logSize, int replicas, int roundCount) throws Exception {
@@ -93,7 +94,7 @@ final class BackupLatencyBenchmark {
         for (int i = 0; i < 2 * roundCount; i++) {
             BackupBenchmarkLoad load = (i % 2 == 0 ? one : other).load;
             load.start(megabytesPerSecond);
-            DeadlineSleeper.seconds((LEAD_IN_SECONDS + TURN_SECONDS) * scale);
+            DeadlineSleeper.sleepSeconds((LEAD_IN_SECONDS + TURN_SECONDS) * durationFactor);
             load.finish();
         }
     }
@@ -112,19 +113,19 @@ final class BackupLatencyBenchmark {
                     round.withBackup.percentileMillis(99),
                     round.withoutBackup.percentileMillis(99),
                     round.p99ChangePercent(),
-                    100 * round.withBackup.stealShare,
-                    100 * round.withoutBackup.stealShare);
+                    100 * round.withBackup.cpuStealRatio,
+                    100 * round.withoutBackup.cpuStealRatio);
         }
     }
 
     private Turn measureTurn(Side side) throws Exception {
         ScriptedCluster servers = side.cluster.primary();
         side.load.start(megabytesPerSecond);
-        DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
-        ResourceUsageMeter.OpenInterval interval = servers.meter().startInterval();
+        DeadlineSleeper.sleepSeconds(LEAD_IN_SECONDS * durationFactor);
+        ResourceUsageMeter.OpenInterval interval = servers.resourceUsageMeter().startInterval();
         long before = side.load.acknowledgedCount();
         side.load.takeLatencies();
-        DeadlineSleeper.seconds(TURN_SECONDS * scale);
+        DeadlineSleeper.sleepSeconds(TURN_SECONDS * durationFactor);
         side.load.finish();
         Histogram nanos = newHistogram();
         nanos.add(side.load.takeLatencies());
@@ -134,10 +135,10 @@ final class BackupLatencyBenchmark {
         double lagSeconds = side.cluster.leaderMetric("argosy_backup_lag_seconds");
         return new Turn(
                 nanos,
-                used.servers().getOrDefault(servers.leaderName(), 0.0)
+                used.cpuByServer().getOrDefault(servers.leaderName(), 0.0)
                         * 1e9
                         / (messages * BackupBenchmarkLoad.BODY_BYTES),
-                used.stolen() / (used.seconds() * used.processors()),
+                used.stolenCpu() / (used.seconds() * used.processors()),
                 lagSeconds);
     }
 
@@ -147,14 +148,14 @@ final class BackupLatencyBenchmark {
     }
 
     private void printSummary() {
-        printSide("with backup", Round::withBackup);
-        printSide("without backup", Round::withoutBackup);
+        printVariantSummary("with backup", Round::withBackup);
+        printVariantSummary("without backup", Round::withoutBackup);
         summarize("backup lag at the end of a turn, s", rounds, round -> round.withBackup.lagSeconds);
         summarize("change of the p99 within a round, %", rounds, Round::p99ChangePercent);
         print(
                 "p99 of the sends of all rounds: %.1f ms with backup, %.1f ms without (%+.0f %%)",
-                p99OfAllMillis(rounds, Round::withBackup),
-                p99OfAllMillis(rounds, Round::withoutBackup),
+                combinedP99Millis(rounds, Round::withBackup),
+                combinedP99Millis(rounds, Round::withoutBackup),
                 changePercent(rounds));
         double[] changes = Stream.generate(this::resample)
                 .limit(RESAMPLES)
@@ -174,20 +175,21 @@ final class BackupLatencyBenchmark {
     }
 
     private static double changePercent(List<Round> rounds) {
-        return 100 * (p99OfAllMillis(rounds, Round::withBackup) / p99OfAllMillis(rounds, Round::withoutBackup) - 1);
+        return 100
+                * (combinedP99Millis(rounds, Round::withBackup) / combinedP99Millis(rounds, Round::withoutBackup) - 1);
     }
 
-    private void printSide(String name, Function<Round, Turn> side) {
+    private void printVariantSummary(String name, Function<Round, Turn> side) {
         List<Turn> turns = rounds.stream().map(side).toList();
         summarize("send p50 " + name + ", ms", turns, turn -> turn.percentileMillis(50));
         summarize("send p99 " + name + ", ms", turns, turn -> turn.percentileMillis(99));
         summarize("leader CPU seconds per GB " + name, turns, Turn::leaderSecondsPerGigabyte);
-        summarize("steal time " + name + ", %", turns, turn -> 100 * turn.stealShare);
+        summarize("steal time " + name + ", %", turns, turn -> 100 * turn.cpuStealRatio);
     }
 
-    private static double p99OfAllMillis(List<Round> rounds, Function<Round, Turn> side) {
+    private static double combinedP99Millis(List<Round> rounds, Function<Round, Turn> side) {
         Histogram nanos = newHistogram();
-        rounds.forEach(round -> nanos.add(side.apply(round).nanos));
+        rounds.forEach(round -> nanos.add(side.apply(round).latencyNanos));
         return nanos.getValueAtPercentile(99) / 1e6;
     }
 }

@@ -9,12 +9,12 @@ import picocli.CommandLine.Mixin;
 abstract class BaseBenchmarkCommand implements Callable<Integer> {
 
     @Mixin
-    final BenchmarkOptions bed = new BenchmarkOptions();
+    final BenchmarkOptions benchmarkOptions = new BenchmarkOptions();
 
     /** The base class of the benchmark commands that create topics and send messages to them. */
     abstract static class WithTarget extends BaseBenchmarkCommand {
 
         @Mixin
-        final BenchmarkTopicOptions target = new BenchmarkTopicOptions();
+        final BenchmarkTopicOptions topicOptions = new BenchmarkTopicOptions();
     }
 }

@@ -13,9 +13,9 @@ import picocli.CommandLine.Option;
         footer = "argosy bench mixed --rate 5000 --backlog-gb 10")
 final class BenchBacklogImpactCommand extends BaseBenchmarkCommand.WithTarget {
 
-    private static final double GIGA = 1e9;
+    private static final double BYTES_PER_GIGABYTE = 1e9;
     private static final double BACKLOG_GIGABYTES_MAX = 50;
-    private static final double SHARE_OF_FREE_DISK = 0.6;
+    private static final double FREE_DISK_FRACTION = 0.6;
     private static final int REPLICAS = 3;
 
     @Option(names = "--rate", defaultValue = "10000", description = "Messages to produce per second (default: 10000)")
@@ -37,18 +37,19 @@ final class BenchBacklogImpactCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        double free = Files.getFileStore(bed.serversDirectory()).getUsableSpace() / GIGA;
+        double free = Files.getFileStore(benchmarkOptions.serversDirectory()).getUsableSpace() / BYTES_PER_GIGABYTE;
         double gigabytes = backlogGigabytes > 0
                 ? backlogGigabytes
-                : Math.min(BACKLOG_GIGABYTES_MAX, free * SHARE_OF_FREE_DISK / REPLICAS);
-        SendTargetSelector topic = target.target();
+                : Math.min(BACKLOG_GIGABYTES_MAX, free * FREE_DISK_FRACTION / REPLICAS);
+        SendTargetSelector topic = topicOptions.sendTargetSelector();
         SendTargetSelector backlog = SendTargetSelector.of(topic.topic(0) + "-backlog", topic.queues());
-        LoadGenerator.LoadProfile paced = LoadGenerator.LoadProfile.paced(topic, target.sizeBytes(), rate);
-        LoadGenerator.LoadProfile fill = LoadGenerator.LoadProfile.unthrottled(backlog, target.sizeBytes(), 1, inFlight)
-                .withLimit((long) (gigabytes * GIGA / target.sizeBytes()));
-        Map<String, String> parameters = target.parameters();
+        LoadGenerator.LoadProfile paced = LoadGenerator.LoadProfile.paced(topic, topicOptions.sizeBytes(), rate);
+        LoadGenerator.LoadProfile fill = LoadGenerator.LoadProfile.unthrottled(
+                        backlog, topicOptions.sizeBytes(), 1, inFlight)
+                .withLimit((long) (gigabytes * BYTES_PER_GIGABYTE / topicOptions.sizeBytes()));
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("ratePerSecond", Double.toString(rate));
         parameters.put("backlogGigabytes", Double.toString(gigabytes));
-        return bed.run(parameters, on -> new BacklogImpactBenchmark(on).run(paced, fill));
+        return benchmarkOptions.run(parameters, on -> new BacklogImpactBenchmark(on).run(paced, fill));
     }
 }

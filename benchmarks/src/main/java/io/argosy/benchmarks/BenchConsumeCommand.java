@@ -37,10 +37,10 @@ final class BenchConsumeCommand extends BaseBenchmarkCommand.WithTarget {
     @Override
     public Integer call() throws Exception {
         LoadGenerator.LoadProfile fill = LoadGenerator.LoadProfile.unthrottled(
-                        target.target(), target.sizeBytes(), threads, inFlight)
+                        topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), threads, inFlight)
                 .withLimit(messages);
-        Map<String, String> parameters = target.parameters();
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("messages", Long.toString(messages));
-        return bed.run(parameters, on -> new BacklogReadBenchmark(on).run(fill, times));
+        return benchmarkOptions.run(parameters, on -> new BacklogReadBenchmark(on).run(fill, times));
     }
 }

@@ -53,6 +53,7 @@ final class BenchDelayCommand extends BaseBenchmarkCommand {
         parameters.put("half", Integer.toString(half));
         DelayedMessageBenchmark.DelayWorkload shape =
                 new DelayedMessageBenchmark.DelayWorkload(rate, dueSeconds, sizeBytes, waiting, half);
-        return bed.run(parameters, on -> new DelayedMessageBenchmark(on, bed.setup(Map.of())).run(shape));
+        return benchmarkOptions.run(
+                parameters, on -> new DelayedMessageBenchmark(on, benchmarkOptions.driverSetup(Map.of())).run(shape));
     }
 }

@@ -16,9 +16,10 @@ final class BenchEndToEndCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        LoadGenerator.LoadProfile profile = LoadGenerator.LoadProfile.paced(target.target(), target.sizeBytes(), rate);
-        Map<String, String> parameters = target.parameters();
+        LoadGenerator.LoadProfile profile =
+                LoadGenerator.LoadProfile.paced(topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), rate);
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("ratePerSecond", Double.toString(rate));
-        return bed.run(parameters, on -> new EndToEndLatencyBenchmark(on).run(profile));
+        return benchmarkOptions.run(parameters, on -> new EndToEndLatencyBenchmark(on).run(profile));
     }
 }

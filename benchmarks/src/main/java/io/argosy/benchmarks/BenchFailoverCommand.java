@@ -17,9 +17,10 @@ final class BenchFailoverCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        NodeControlScript control = bed.requireControlScript();
-        Map<String, String> parameters = target.parameters();
+        NodeControlScript control = benchmarkOptions.requireControlScript();
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("kills", Integer.toString(kills));
-        return bed.run(parameters, on -> new FailoverBenchmark(on, control).run(target.target(), kills));
+        return benchmarkOptions.run(
+                parameters, on -> new FailoverBenchmark(on, control).run(topicOptions.sendTargetSelector(), kills));
     }
 }

@@ -18,9 +18,9 @@ final class BenchIdleCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        bed.requirePids();
-        LoadGenerator.LoadProfile profile =
-                LoadGenerator.LoadProfile.unthrottled(target.target(), target.sizeBytes(), 1, inFlight);
-        return bed.run(target.parameters(), on -> new IdleUsageBenchmark(on).run(profile));
+        benchmarkOptions.requirePids();
+        LoadGenerator.LoadProfile profile = LoadGenerator.LoadProfile.unthrottled(
+                topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), 1, inFlight);
+        return benchmarkOptions.run(topicOptions.parameters(), on -> new IdleUsageBenchmark(on).run(profile));
     }
 }

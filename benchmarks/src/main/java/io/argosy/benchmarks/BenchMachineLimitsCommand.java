@@ -26,7 +26,8 @@ final class BenchMachineLimitsCommand extends BaseBenchmarkCommand {
 
     @Override
     public Integer call() throws Exception {
-        Duration time = bed.timing().measured().dividedBy(8).plusSeconds(1);
+        Duration time =
+                benchmarkOptions.timing().measurementDuration().dividedBy(8).plusSeconds(1);
         BenchmarkResult result = new BenchmarkResult();
         result.with("memcpyGigabytesPerSecond", measureCopyRate(time) / 1e9);
         result.with("loopbackMegabytesPerSecond", GrpcLoopbackBenchmark.bytesPerSecond(time) / 1e6);
@@ -50,7 +51,7 @@ final class BenchMachineLimitsCommand extends BaseBenchmarkCommand {
                 DiskWriteBenchmark.measure(folder, BATCH_BYTES, 3, WriteMode.NEW, time)
                                 .writerBytesPerSecond()
                         / 1e6);
-        bed.report(Map.of(), bed.timing(), result);
+        benchmarkOptions.report(Map.of(), benchmarkOptions.timing(), result);
         return 0;
     }
 

@@ -34,11 +34,12 @@ final class BenchManyQueuesCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        LoadGenerator.LoadProfile paced = LoadGenerator.LoadProfile.paced(target.target(), target.sizeBytes(), rate);
-        LoadGenerator.LoadProfile flatOut =
-                LoadGenerator.LoadProfile.unthrottled(target.target(), target.sizeBytes(), threads, inFlight);
-        Map<String, String> parameters = target.parameters();
+        LoadGenerator.LoadProfile paced =
+                LoadGenerator.LoadProfile.paced(topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), rate);
+        LoadGenerator.LoadProfile flatOut = LoadGenerator.LoadProfile.unthrottled(
+                topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), threads, inFlight);
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("ratePerSecond", Double.toString(rate));
-        return bed.run(parameters, on -> new ManyQueuesBenchmark(on).run(paced, flatOut));
+        return benchmarkOptions.run(parameters, on -> new ManyQueuesBenchmark(on).run(paced, flatOut));
     }
 }

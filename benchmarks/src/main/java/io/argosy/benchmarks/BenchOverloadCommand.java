@@ -23,15 +23,15 @@ final class BenchOverloadCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        LoadGenerator.LoadProfile peak =
-                LoadGenerator.LoadProfile.unthrottled(target.target(), target.sizeBytes(), 1, 0);
-        Map<String, String> parameters = target.parameters();
+        LoadGenerator.LoadProfile peak = LoadGenerator.LoadProfile.unthrottled(
+                topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), 1, 0);
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("producers", Integer.toString(producers));
         parameters.put("factor", Double.toString(factor));
-        return bed.run(parameters, on -> {
+        return benchmarkOptions.run(parameters, on -> {
             // Use producers that fail instead of blocking when their buffer is full. Blocking would slow them down to
             // the cluster's peak throughput, so there would be no overload.
-            try (Driver impatient = bed.openDriver(Map.of("maxBlockMillis", "0"))) {
+            try (Driver impatient = benchmarkOptions.openDriver(Map.of("maxBlockMillis", "0"))) {
                 return new OverloadBenchmark(on).run(peak, impatient, producers, factor);
             }
         });

@@ -51,14 +51,14 @@ final class BenchProduceCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        LoadGenerator.LoadProfile profile =
-                new LoadGenerator.LoadProfile(target.target(), target.sizeBytes(), rate, threads, inFlight, false, 0);
-        Map<String, String> parameters = target.parameters();
+        LoadGenerator.LoadProfile profile = new LoadGenerator.LoadProfile(
+                topicOptions.sendTargetSelector(), topicOptions.sizeBytes(), rate, threads, inFlight, false, 0);
+        Map<String, String> parameters = topicOptions.parameters();
         parameters.put("ratePerSecond", Double.toString(rate));
         parameters.put("inFlight", Integer.toString(inFlight));
         parameters.put("threads", Integer.toString(threads));
         parameters.put("producers", Integer.toString(producers));
-        return bed.run(
+        return benchmarkOptions.run(
                 parameters,
                 on -> new ProducerBenchmark(on).run(profile, producers, Optional.ofNullable(diskDirectory)));
     }

@@ -41,7 +41,7 @@ final class BenchReportCommand implements Callable<Integer> {
         List<Entry> entries = BenchmarkResultFiles.read(directory);
         PrintWriter out = spec.commandLine().getOut();
         boolean json = format == BenchmarkOptions.Format.JSON;
-        out.print(json ? new ObjectMapper().writeValueAsString(entries) + "\n" : BenchmarkReport.markdown(entries));
+        out.print(json ? new ObjectMapper().writeValueAsString(entries) + "\n" : BenchmarkReport.toMarkdown(entries));
         out.flush();
         return 0;
     }

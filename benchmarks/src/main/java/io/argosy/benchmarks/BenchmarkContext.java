@@ -30,7 +30,7 @@ record BenchmarkContext(
     }
 
     /** Creates the topics that {@code target} sends to, and remembers them for deletion after the benchmark. */
-    void create(SendTargetSelector target) throws Exception {
+    void createTopics(SendTargetSelector target) throws Exception {
         for (String topic : target.topics()) {
             driver.createTopic(topic, target.queues());
             topics.add(topic);
@@ -42,7 +42,7 @@ record BenchmarkContext(
         Closeable all = () -> {};
         try {
             for (String topic : target.topics()) {
-                all = closerOfBoth(driver.consumer(topic, fromStart, receiver), all);
+                all = combineCloseables(driver.consumer(topic, fromStart, receiver), all);
             }
             return all;
         } catch (Exception e) {
@@ -52,7 +52,7 @@ record BenchmarkContext(
     }
 
     /** Returns a closeable that closes both arguments, even if closing the first fails. */
-    private static Closeable closerOfBoth(Closeable one, Closeable other) {
+    private static Closeable combineCloseables(Closeable one, Closeable other) {
         return () -> {
             try (other) {
                 one.close();
@@ -75,10 +75,10 @@ record BenchmarkContext(
     /**
      * The outcome of measuring a running load.
      *
-     * @param slices the message counts and CPU use of each measurement interval
+     * @param intervals the message counts and CPU use of each measurement interval
      * @param latencies the latencies in nanoseconds, from only those intervals that count toward the benchmark result
      */
-    record LoadMeasurement(MeasurementSeries slices, Histogram latencies) {}
+    record LoadMeasurement(MeasurementSeries intervals, Histogram latencies) {}
 
     /**
      * Waits for the warm-up, then measures the running load in intervals. An interval counts only if other processes on
@@ -106,14 +106,14 @@ record BenchmarkContext(
 
     void warmUp() {
         printProgress("warming up for %d s", timing.warmUp().toSeconds());
-        DeadlineSleeper.until(System.nanoTime() + timing.warmUp().toNanos());
+        DeadlineSleeper.sleepUntil(System.nanoTime() + timing.warmUp().toNanos());
     }
 
     /** Sends as many messages as the load profile's limit specifies, and returns the statistics of those sends. */
-    LoadStatistics fill(LoadGenerator.LoadProfile profile) throws Exception {
+    LoadStatistics fillTopics(LoadGenerator.LoadProfile profile) throws Exception {
         LoadStatistics counters = new LoadStatistics();
         try (Driver.Sender sender = driver.sender()) {
-            LoadGenerator.start(profile, List.of(sender), counters).awaitLimit();
+            LoadGenerator.start(profile, List.of(sender), counters).awaitMessageLimit();
         }
         return counters;
     }
@@ -124,13 +124,15 @@ record BenchmarkContext(
         Histogram all = new Histogram(3);
         long startNanos = System.nanoTime();
         counters.takeLatencies();
-        while (slices.quietSeconds() < timing.measured().toNanos() / 1e9 - 0.01
+        while (slices.quietSeconds() < timing.measurementDuration().toNanos() / 1e9 - 0.01
                 && System.nanoTime() - startNanos
-                        < timing.durationMax().toNanos() - timing.slice().toNanos() / 2) {
+                        < timing.durationMax().toNanos()
+                                - timing.intervalDuration().toNanos() / 2) {
             long doneBefore = counters.completedCount();
             long failedBefore = counters.failedCount();
             ResourceUsageMeter.OpenInterval stretch = meter.startInterval();
-            DeadlineSleeper.until(System.nanoTime() + timing.slice().toNanos());
+            DeadlineSleeper.sleepUntil(
+                    System.nanoTime() + timing.intervalDuration().toNanos());
             IntervalMeasurements slice =
                     stretch.end(counters.completedCount() - doneBefore, counters.failedCount() - failedBefore);
             Histogram latencies = counters.takeLatencies();

@@ -32,7 +32,7 @@ final class BenchmarkDocsGenerator {
             ComparisonTables tables = new ComparisonTables(results, language);
             Path readme = root.resolve(language.pick("README.md", "README_zh.md"));
             Path page = root.resolve(language.pick("docs/reference/benchmarks.md", "docs/zh/reference/benchmarks.md"));
-            pages.put(readme, replaceGenerated(readme, tables.summary()));
+            pages.put(readme, replaceGenerated(readme, tables.formatSummaryTable()));
             pages.put(page, replaceGenerated(page, tables.allTables()));
         }
         return pages;

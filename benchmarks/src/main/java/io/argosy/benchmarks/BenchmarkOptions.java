@@ -87,7 +87,7 @@ final class BenchmarkOptions {
             description = "Directory that contains a NAME.pid file for each local server. The benchmark measures the"
                     + " CPU and memory use of these processes. If scripts/cluster.sh started the cluster in"
                     + " ./data, that directory is the default")
-    private @Nullable Path pids;
+    private @Nullable Path pidDirectory;
 
     @Option(
             names = "--control",
@@ -95,7 +95,7 @@ final class BenchmarkOptions {
             description = "Program that kills and restarts servers. The benchmark calls it as 'PROGRAM kill N' or"
                     + " 'PROGRAM restart N', where N is a replica ID or 'all'. For a cluster that"
                     + " scripts/cluster.sh started, 'bench failover' uses that script by default")
-    private @Nullable Path control;
+    private @Nullable Path controlScript;
 
     @Option(
             names = "--warm-up",
@@ -146,10 +146,13 @@ final class BenchmarkOptions {
 
     int run(Map<String, String> parameters, Measurement measurement) throws Exception {
         WarmUpAndMeasureTimes timing = timing();
-        ResourceUsageMeter meter = meter();
+        ResourceUsageMeter meter = resourceUsageMeter();
         try (Driver opened = openDriver(Map.of());
                 BenchmarkContext context = new BenchmarkContext(
-                        opened, meter, timing, Optional.ofNullable(control).map(NodeControlScript::new))) {
+                        opened,
+                        meter,
+                        timing,
+                        Optional.ofNullable(controlScript).map(NodeControlScript::new))) {
             if (!meter.hasServerPids()) {
                 context.printProgress(
                         "without --pids, the benchmark cannot identify the server processes. It therefore measures"
@@ -166,14 +169,14 @@ final class BenchmarkOptions {
             throws IOException {
         BenchmarkResultLine line = new BenchmarkResultLine(
                 command.name(), labels, Instant.now(), driver, options, parameters, timing, result);
-        command.commandLine().getOut().print(format == Format.JSON ? line.json() + "\n" : line.table());
+        command.commandLine().getOut().print(format == Format.JSON ? line.toJson() + "\n" : line.formatTable());
         command.commandLine().getOut().flush();
         if (results != null) {
-            BenchmarkResultFiles.append(results, line.json());
+            BenchmarkResultFiles.append(results, line.toJson());
         }
     }
 
-    ResourceUsageMeter meter() {
+    ResourceUsageMeter resourceUsageMeter() {
         return new ResourceUsageMeter(pids());
     }
 
@@ -181,25 +184,25 @@ final class BenchmarkOptions {
         return new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
     }
 
-    /** Opens a driver with the command line's driver options plus {@code more}. */
-    Driver openDriver(Map<String, String> more) throws Exception {
+    /** Opens a driver with the command line's driver options plus {@code extraOptions}. */
+    Driver openDriver(Map<String, String> extraOptions) throws Exception {
         Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
                 .map(ServiceLoader.Provider::get)
                 .filter(each -> each.name().equals(driver))
                 .findFirst()
                 .orElseThrow(() -> usageError("no driver '" + driver + "' on the class path"));
         try {
-            return provider.open(setup(more));
+            return provider.open(driverSetup(extraOptions));
         } catch (IllegalArgumentException e) {
             throw usageError(String.valueOf(e.getMessage()));
         }
     }
 
     /** Returns the driver's connection settings, with additional driver options. */
-    Driver.Setup setup(Map<String, String> more) {
+    Driver.Setup driverSetup(Map<String, String> extraOptions) {
         Map<String, String> all = driverOptions();
-        all.putAll(more);
-        return new Driver.Setup(targetEndpoints(), all, Optional.ofNullable(control));
+        all.putAll(extraOptions);
+        return new Driver.Setup(targetEndpoints(), all, Optional.ofNullable(controlScript));
     }
 
     /** Fails with a usage error without the servers' PIDs, which are needed to measure CPU and memory use. */
@@ -213,7 +216,7 @@ final class BenchmarkOptions {
 
     /** Returns the program that kills and restarts nodes, or fails with a usage error if there is none. */
     NodeControlScript requireControlScript() {
-        return Optional.ofNullable(control)
+        return Optional.ofNullable(controlScript)
                 .or(() -> isClusterLocal() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
                 .map(NodeControlScript::new)
                 .orElseThrow(
@@ -227,10 +230,11 @@ final class BenchmarkOptions {
     }
 
     private Optional<Path> pids() {
-        if (pids != null && !Files.isDirectory(pids)) {
-            throw usageError("--pids: there is no directory " + pids);
+        if (pidDirectory != null && !Files.isDirectory(pidDirectory)) {
+            throw usageError("--pids: there is no directory " + pidDirectory);
         }
-        return Optional.ofNullable(pids).or(() -> isClusterLocal() ? Optional.of(CLUSTER_DIRECTORY) : Optional.empty());
+        return Optional.ofNullable(pidDirectory)
+                .or(() -> isClusterLocal() ? Optional.of(CLUSTER_DIRECTORY) : Optional.empty());
     }
 
     private boolean isClusterLocal() {
@@ -272,7 +276,7 @@ final class BenchmarkOptions {
     private Map<String, String> driverOptions() {
         Map<String, String> all = new LinkedHashMap<>(options);
         if (driver.equals("argosy")) {
-            tls.problem().ifPresent(problem -> {
+            tls.validationError().ifPresent(problem -> {
                 throw usageError(problem);
             });
             optionValue(secretFile, "secret-file").ifPresent(file -> all.put("secretFile", file));

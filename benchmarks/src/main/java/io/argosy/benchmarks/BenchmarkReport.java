@@ -17,7 +17,7 @@ final class BenchmarkReport {
 
     private BenchmarkReport() {}
 
-    static String markdown(List<Entry> entries) throws IOException {
+    static String toMarkdown(List<Entry> entries) throws IOException {
         // By workload, configuration and run. A later result of the same run replaces an earlier one.
         Map<String, Map<String, Map<Integer, Entry>>> tables = new TreeMap<>();
         for (Entry entry :
@@ -33,35 +33,37 @@ final class BenchmarkReport {
         tables.forEach((workload, byName) -> {
             List<Collection<Entry>> columns =
                     byName.values().stream().map(Map::values).toList();
-            text.append("### " + workload + "\n\n" + line("metric", byName.keySet().stream()));
+            text.append("### " + workload + "\n\n" + formatRow("metric", byName.keySet().stream()));
             text.append("|---".repeat(columns.size() + 1) + "|\n");
-            text.append(line(
+            text.append(formatRow(
                     "acknowledged after", byName.keySet().stream().map(name -> durability.getOrDefault(name, "-"))));
             columns.stream()
                     .flatMap(Collection::stream)
                     .flatMap(run -> run.figures().keySet().stream())
                     .distinct()
                     .sorted()
-                    .forEach(metric -> text.append(line(metric, columns.stream().map(runs -> cell(runs, metric)))));
-            text.append(line("runs", columns.stream().map(runs -> Integer.toString(runs.size()))));
-            text.append(line("undisturbed intervals", columns.stream().map(BenchmarkReport::intervals)) + "\n");
+                    .forEach(metric ->
+                            text.append(formatRow(metric, columns.stream().map(runs -> formatCell(runs, metric)))));
+            text.append(formatRow("runs", columns.stream().map(runs -> Integer.toString(runs.size()))));
+            text.append(formatRow("undisturbed intervals", columns.stream().map(BenchmarkReport::formatIntervalCounts))
+                    + "\n");
         });
         return text
                 + "Each cell: minimum / **median** / maximum. ~ marks a run in which every interval was disturbed.\n";
     }
 
-    private static String line(String label, Stream<String> cells) {
+    private static String formatRow(String label, Stream<String> cells) {
         return cells.collect(Collectors.joining(" | ", "| " + label + " | ", " |\n"));
     }
 
-    private static String intervals(Collection<Entry> runs) {
+    private static String formatIntervalCounts(Collection<Entry> runs) {
         int undisturbed = runs.stream().mapToInt(Entry::slicesQuiet).sum();
         int all = runs.stream().mapToInt(Entry::slices).sum();
         boolean unreliable = runs.stream().anyMatch(run -> run.slices() > 0 && run.slicesQuiet() == 0);
         return all == 0 ? "-" : undisturbed + "/" + all + (unreliable ? " ~" : "");
     }
 
-    private static String cell(Collection<Entry> runs, String metric) {
+    private static String formatCell(Collection<Entry> runs, String metric) {
         List<Double> values = runs.stream()
                 .map(run -> run.figures().get(metric))
                 .filter(Objects::nonNull)
@@ -70,11 +72,13 @@ final class BenchmarkReport {
             return "-";
         }
         MedianAndRange range = MedianAndRange.of(values);
-        String median = "**" + number(range.median()) + "**";
-        return values.size() == 1 ? median : number(range.min()) + " / " + median + " / " + number(range.max());
+        String median = "**" + formatNumber(range.median()) + "**";
+        return values.size() == 1
+                ? median
+                : formatNumber(range.min()) + " / " + median + " / " + formatNumber(range.max());
     }
 
-    private static String number(double value) {
+    private static String formatNumber(double value) {
         if (value == 0 || Math.abs(value) >= 100) {
             return String.format(Locale.ROOT, "%,.0f", value);
         }

@@ -12,7 +12,7 @@ final class BenchmarkResult {
 
     final Map<String, Double> metrics = new LinkedHashMap<>();
     private Optional<Histogram> histogram = Optional.empty();
-    private Optional<MeasurementSeries> slices = Optional.empty();
+    private Optional<MeasurementSeries> intervals = Optional.empty();
 
     BenchmarkResult with(String metric, double value) {
         metrics.put(metric, value);
@@ -21,7 +21,7 @@ final class BenchmarkResult {
 
     /** Adds the throughput, CPU use and failure count of the given measurements to this result. */
     BenchmarkResult with(MeasurementSeries measured, int bodyBytes) {
-        slices = Optional.of(measured);
+        intervals = Optional.of(measured);
         IntervalMeasurements total = measured.total();
         with("messagesPerSecond", total.rate());
         with("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
@@ -31,19 +31,19 @@ final class BenchmarkResult {
                 .toArray();
         with("slowestSlicePerSecond", rates[0]);
         with("fastestSlicePerSecond", rates[rates.length - 1]);
-        boolean serversKnown = !total.servers().isEmpty();
+        boolean serversKnown = !total.cpuByServer().isEmpty();
         if (total.messages() > 0) {
             if (serversKnown) {
-                with("cpuSecondsPerMillion", (total.client() + total.totalServerCpu()) * 1e6 / total.messages());
+                with("cpuSecondsPerMillion", (total.clientCpu() + total.totalServerCpu()) * 1e6 / total.messages());
             }
-            with("clientCpuSecondsPerMillion", total.client() * 1e6 / total.messages());
+            with("clientCpuSecondsPerMillion", total.clientCpu() * 1e6 / total.messages());
         }
-        with("clientCores", total.client() / total.seconds());
+        with("clientCores", total.clientCpu() / total.seconds());
         if (serversKnown) {
             with("serverCores", total.totalServerCpu() / total.seconds());
         }
-        total.servers().forEach((name, used) -> with("cores." + name, used / total.seconds()));
-        with("othersCores", (total.others() + total.stolen()) / total.seconds());
+        total.cpuByServer().forEach((name, used) -> with("cores." + name, used / total.seconds()));
+        with("othersCores", (total.otherProcessesCpu() + total.stolenCpu()) / total.seconds());
         with("countedSeconds", total.seconds());
         return with("failures", (double) measured.failures());
     }
@@ -69,8 +69,8 @@ final class BenchmarkResult {
         return with(metric, residentMebibytes.values().stream().reduce(0.0, Math::max));
     }
 
-    Optional<MeasurementSeries> slices() {
-        return slices;
+    Optional<MeasurementSeries> intervals() {
+        return intervals;
     }
 
     /** Returns the latency histogram in HdrHistogram's compressed form, encoded as Base64. */

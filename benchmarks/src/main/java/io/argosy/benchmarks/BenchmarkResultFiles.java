@@ -61,7 +61,7 @@ final class BenchmarkResultFiles {
                     .sorted()
                     .toList()) {
                 for (String line : Files.readAllLines(file, UTF_8)) {
-                    parse(line).filter(node -> node.hasNonNull("row")).ifPresent(node -> entries.add(entry(node)));
+                    parse(line).filter(node -> node.hasNonNull("row")).ifPresent(node -> entries.add(toEntry(node)));
                 }
             }
         }
@@ -76,7 +76,7 @@ final class BenchmarkResultFiles {
         }
     }
 
-    private static Entry entry(JsonNode node) {
+    private static Entry toEntry(JsonNode node) {
         Map<String, Double> figures = new LinkedHashMap<>();
         node.path("figures")
                 .properties()

@@ -10,7 +10,7 @@ import java.util.Map;
 record BenchmarkResultLine(
         String command,
         Map<String, String> labels,
-        Instant at,
+        Instant timestamp,
         String driver,
         Map<String, String> options,
         Map<String, String> parameters,
@@ -20,19 +20,19 @@ record BenchmarkResultLine(
     private static final int FORMAT_VERSION = 1;
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
-    ObjectNode json() {
+    ObjectNode toJson() {
         ObjectNode line =
                 MAPPER.createObjectNode().put("format", FORMAT_VERSION).put("command", command);
         labels.forEach(line::put);
-        line.put("at", at.toString()).put("driver", driver);
+        line.put("at", timestamp.toString()).put("driver", driver);
         ObjectNode settings = line.putObject("options");
         options.forEach(settings::put);
         ObjectNode given = line.putObject("parameters");
         parameters.forEach(given::put);
         line.put("warmUpSeconds", timing.warmUp().toMillis() / 1e3);
-        line.put("wantedSeconds", timing.measured().toMillis() / 1e3);
+        line.put("wantedSeconds", timing.measurementDuration().toMillis() / 1e3);
         line.put("processors", Runtime.getRuntime().availableProcessors());
-        result.slices()
+        result.intervals()
                 .ifPresent(
                         slices -> line.put("slicesQuiet", slices.quietCount()).put("slices", slices.count()));
         ObjectNode figures = line.putObject("figures");
@@ -41,11 +41,11 @@ record BenchmarkResultLine(
         return line;
     }
 
-    String table() {
+    String formatTable() {
         StringBuilder text = new StringBuilder();
         result.metrics.forEach(
                 (name, value) -> text.append(String.format(Locale.ROOT, "%-32s %,18.2f%n", name, value)));
-        result.slices()
+        result.intervals()
                 .ifPresent(slices -> text.append(String.format(
                         Locale.ROOT,
                         "%-32s %18s%n",

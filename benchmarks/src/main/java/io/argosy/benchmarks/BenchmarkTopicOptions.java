@@ -26,15 +26,15 @@ final class BenchmarkTopicOptions {
     @Option(
             names = "--every-queue",
             description = "Send to all queues in round-robin order, instead of letting the client choose the queue")
-    private boolean everyQueue;
+    private boolean sendsToEveryQueue;
 
     @Option(names = "--size", defaultValue = "1024", description = "Body size in bytes (default: 1024)")
     private int sizeBytes;
 
-    SendTargetSelector target() {
+    SendTargetSelector sendTargetSelector() {
         List<String> numbered =
                 IntStream.range(0, topics).mapToObj(i -> topic + "-" + i).toList();
-        return new SendTargetSelector(topics == 1 ? List.of(topic) : numbered, queues, everyQueue);
+        return new SendTargetSelector(topics == 1 ? List.of(topic) : numbered, queues, sendsToEveryQueue);
     }
 
     int sizeBytes() {
@@ -45,7 +45,7 @@ final class BenchmarkTopicOptions {
         Map<String, String> parameters = new TreeMap<>();
         parameters.put("topics", Integer.toString(topics));
         parameters.put("queues", Integer.toString(queues));
-        parameters.put("everyQueue", Boolean.toString(everyQueue));
+        parameters.put("everyQueue", Boolean.toString(sendsToEveryQueue));
         parameters.put("bodyBytes", Integer.toString(sizeBytes));
         return parameters;
     }

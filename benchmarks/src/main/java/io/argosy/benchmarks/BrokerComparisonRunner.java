@@ -49,10 +49,10 @@ final class BrokerComparisonRunner {
      * The size of a broker comparison.
      *
      * @param rounds how often each workload is measured on each system
-     * @param scale the multiplier for all durations and for the number of backlog messages; less than 1 only for a
+     * @param scaleFactor the multiplier for all durations and for the number of backlog messages; less than 1 only for a
      *     quick test of the setup
      */
-    record Settings(int rounds, double scale) {}
+    record Settings(int rounds, double scaleFactor) {}
 
     /** One workload on one broker system, with the name that identifies this pair in the result file. */
     private record Candidate(String name, ComparedSystem system, Workload workload, WarmUpPolicy warmUp) {}
@@ -174,7 +174,7 @@ final class BrokerComparisonRunner {
      */
     private void measureDrain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
         ComparedSystem system = paced.system;
-        system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scale)));
+        system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scaleFactor)));
         system.awaitIdle();
         measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
         var request = LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5));
@@ -266,7 +266,7 @@ final class BrokerComparisonRunner {
             return;
         }
         candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
-        WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scale);
+        WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scaleFactor);
         LoadWorkerRequest step =
                 LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS)));
         List<Double> cpu = new ArrayList<>();
@@ -311,6 +311,6 @@ final class BrokerComparisonRunner {
     }
 
     private double scaledSeconds(double seconds) {
-        return seconds * settings.scale;
+        return seconds * settings.scaleFactor;
     }
 }

@@ -17,7 +17,8 @@ import java.util.Objects;
  *
  * @param extraSeconds the estimated time needed in addition to warm-up and measurement
  */
-record CommandWorkload(String part, ClusterUse use, int extraSeconds, Configuration configuration, String arguments) {
+record CommandWorkload(
+        String suitePart, ClusterUse use, int extraSeconds, Configuration configuration, String arguments) {
 
     enum ClusterUse {
         /** A warmed-up cluster that the next workload can reuse. */
@@ -29,7 +30,8 @@ record CommandWorkload(String part, ClusterUse use, int extraSeconds, Configurat
     }
 
     /** A line of the resource {@code configurations.txt}. */
-    record Configuration(String name, String cluster, String durability, String throughput, String latency) {
+    record Configuration(
+            String name, String cluster, String durability, String throughputArguments, String latencyArguments) {
         String system() {
             return cluster.substring(0, cluster.indexOf('/'));
         }
@@ -54,8 +56,8 @@ record CommandWorkload(String part, ClusterUse use, int extraSeconds, Configurat
             ClusterUse use = ClusterUse.valueOf(cells[1].toUpperCase(Locale.ROOT));
             for (String name : cells[3].split(" ", -1)) {
                 Configuration configuration = Objects.requireNonNull(configurations.get(name), name);
-                String arguments = cells[4].replace("THROUGHPUT", configuration.throughput)
-                        .replace("LATENCY", configuration.latency);
+                String arguments = cells[4].replace("THROUGHPUT", configuration.throughputArguments)
+                        .replace("LATENCY", configuration.latencyArguments);
                 all.add(new CommandWorkload(cells[0], use, Integer.parseInt(cells[2]), configuration, arguments));
             }
         }

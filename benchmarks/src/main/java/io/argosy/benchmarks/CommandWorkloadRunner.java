@@ -42,7 +42,7 @@ final class CommandWorkloadRunner {
     /** The workloads between the start and the stop of one cluster. */
     private record Turn(int round, List<CommandWorkload> workloads) {}
 
-    boolean hasParts() {
+    boolean hasSelectedSuiteParts() {
         return !parts.isEmpty();
     }
 
@@ -55,7 +55,7 @@ final class CommandWorkloadRunner {
             throws IOException, InterruptedException {
         Path results = directory.resolve("results");
         List<Turn> turns = remainingTurns(settings.rounds(), BenchmarkResultFiles.read(results));
-        double scale = Math.min(settings.scale(), scaleForTimeLimit(turns));
+        double scale = Math.min(settings.scaleFactor(), scaleForTimeLimit(turns));
         int warmUp = Math.max(WARM_UP_SECONDS_MIN, (int) (warmUpSeconds * scale));
         int measured = Math.max(MEASURED_SECONDS_MIN, (int) (measuredSeconds * scale));
         System.out.printf(
@@ -66,20 +66,23 @@ final class CommandWorkloadRunner {
             boolean warm = false;
             for (CommandWorkload workload : turn.workloads) {
                 CommandWorkload.Configuration configuration = workload.configuration();
-                System.out.println("==> round " + turn.round + ": " + workload.part() + ", " + configuration.name());
-                List<String> command = command(workload.arguments(), warmUp, measured);
+                System.out.println(
+                        "==> round " + turn.round + ": " + workload.suitePart() + ", " + configuration.name());
+                List<String> command = buildCommandLine(workload.arguments(), warmUp, measured);
                 command.replaceAll(word -> word.equals("DATA")
                         ? directory.resolve(configuration.system()).toString()
                         : word);
                 command.add("--results=" + results.resolve("results.jsonl"));
-                command.addAll(List.of("--label=row=" + workload.part(), "--label=contestant=" + configuration.name()));
+                command.addAll(
+                        List.of("--label=row=" + workload.suitePart(), "--label=contestant=" + configuration.name()));
                 command.addAll(List.of("--label=run=" + turn.round, "--label=commit=" + commit));
                 Duration timeout =
                         Duration.ofSeconds(2L * warmUp + 4L * measured + 10L * workload.extraSeconds() + 240);
                 try {
                     if (!warm && workload.use() != ClusterUse.COLD) {
-                        String produce = "produce --queues 8 " + configuration.throughput();
-                        cluster.runCommand(command(produce, Math.min(CLUSTER_WARM_UP_SECONDS, measured), 2), timeout);
+                        String produce = "produce --queues 8 " + configuration.throughputArguments();
+                        cluster.runCommand(
+                                buildCommandLine(produce, Math.min(CLUSTER_WARM_UP_SECONDS, measured), 2), timeout);
                         warm = true;
                     }
                     cluster.runCommand(command, timeout);
@@ -93,7 +96,7 @@ final class CommandWorkloadRunner {
         return failures;
     }
 
-    private static List<String> command(String arguments, int warmUp, int measured) {
+    private static List<String> buildCommandLine(String arguments, int warmUp, int measured) {
         return new ArrayList<>(List.of((arguments + " --warm-up " + warmUp + " --seconds " + measured).split(" ", -1)));
     }
 
@@ -104,12 +107,12 @@ final class CommandWorkloadRunner {
             Map<String, List<CommandWorkload>> byCluster = new LinkedHashMap<>();
             for (CommandWorkload workload : all) {
                 String name = workload.configuration().name();
-                if (parts.contains(workload.part())
+                if (parts.contains(workload.suitePart())
                         && configurations.contains(name)
-                        && !hasResult(results, workload.part(), name, round)) {
+                        && !hasResult(results, workload.suitePart(), name, round)) {
                     String key = workload.use() == ClusterUse.SHARED
                             ? workload.configuration().cluster()
-                            : workload.part() + " " + name;
+                            : workload.suitePart() + " " + name;
                     byCluster.computeIfAbsent(key, unused -> new ArrayList<>()).add(workload);
                 }
             }

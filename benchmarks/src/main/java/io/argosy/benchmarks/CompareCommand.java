@@ -54,9 +54,9 @@ final class CompareCommand implements Callable<Integer> {
     private boolean publish;
 
     @Mixin
-    private final CommandWorkloadRunner unpublished = new CommandWorkloadRunner();
+    private final CommandWorkloadRunner unpublishedWorkloadRunner = new CommandWorkloadRunner();
 
-    private final Instant started = Instant.now();
+    private final Instant startTime = Instant.now();
     private int failures;
 
     @Override
@@ -64,12 +64,12 @@ final class CompareCommand implements Callable<Integer> {
         if (!parts.isEmpty()) {
             measure();
         }
-        if (!parts.isEmpty() || !unpublished.hasParts()) {
-            report();
+        if (!parts.isEmpty() || !unpublishedWorkloadRunner.hasSelectedSuiteParts()) {
+            writeReport();
         }
-        if (unpublished.hasParts()) {
-            failures += unpublished.run(this::clusterFor, settings(), directory, commit);
-            String report = BenchmarkReport.markdown(BenchmarkResultFiles.read(directory.resolve("results")));
+        if (unpublishedWorkloadRunner.hasSelectedSuiteParts()) {
+            failures += unpublishedWorkloadRunner.run(this::clusterFor, settings(), directory, commit);
+            String report = BenchmarkReport.toMarkdown(BenchmarkResultFiles.read(directory.resolve("results")));
             System.out.println(report + "report: " + Files.writeString(directory.resolve("report.md"), report));
         }
         if (failures > 0) {
@@ -78,11 +78,11 @@ final class CompareCommand implements Callable<Integer> {
         return failures == 0 ? 0 : 1;
     }
 
-    private void report() throws IOException {
+    private void writeReport() throws IOException {
         ComparisonResults results = ComparisonResults.read(resultFile()).latest();
         Path report = directory.resolve("comparison.md");
         Files.writeString(report, new ComparisonTables(results, DocumentationLanguage.ENGLISH).allTables());
-        System.out.println("\n" + new ComparisonTables(results, DocumentationLanguage.ENGLISH).summary());
+        System.out.println("\n" + new ComparisonTables(results, DocumentationLanguage.ENGLISH).formatSummaryTable());
         System.out.println("every round: " + report + ", results: " + resultFile());
         if (publish && results.lines().stream().anyMatch(line -> line.kind() == Kind.ROUND)) {
             BenchmarkDocsGenerator.publish(ROOT, results.forPublication());
@@ -103,13 +103,14 @@ final class CompareCommand implements Callable<Integer> {
         String system = workload.configuration().system();
         String pids = system.equals(ComparisonResultLine.ARGOSY) ? system : system + "/pids";
         return new LocalBenchmarkCluster(
-                setup(system, workload.configuration().variant(), environment, pids, false), Duration.ZERO);
+                clusterSetup(system, workload.configuration().variant(), environment, pids, false), Duration.ZERO);
     }
 
     private void measure() throws IOException, InterruptedException {
-        double scale = settings().scale();
+        double scale = settings().scaleFactor();
         Map<String, ComparedSystem> systems = systems(seconds(SETTLE_SECONDS_MAX * scale));
-        record(Kind.MACHINE, ComparisonWorkload.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
+        recordResult(
+                Kind.MACHINE, ComparisonWorkload.DISK, ComparisonResultLine.MACHINE, 0, Map.of(), describeMachine());
         Callable<Double> disk = () -> {
             var mode = DiskWriteBenchmark.WriteMode.WRITTEN_BEFORE;
             Duration time = seconds(DISK_SECONDS * scale);
@@ -118,26 +119,27 @@ final class CompareCommand implements Callable<Integer> {
         };
         // No cleanup is needed here. scripts/bench-compare.sh stops the clusters even if this process crashes, and the
         // client processes exit when their standard input closes.
-        new BrokerComparisonRunner(systems, disk, settings(), this::record).run(parts);
+        new BrokerComparisonRunner(systems, disk, settings(), this::recordResult).run(parts);
     }
 
     private Map<String, ComparedSystem> systems(Duration settleMax) {
         Map<String, String> environment = Map.of("BENCH_WORK", directory.toString());
         Map<String, LocalBenchmarkCluster.Setup> setups = new HashMap<>();
-        setups.put(ComparisonResultLine.ARGOSY, setup("argosy", "fsync", environment, "argosy", false));
-        setups.put(ComparisonResultLine.KAFKA, setup("kafka", "default", environment, "kafka/pids", false));
-        setups.put(ComparisonResultLine.ROCKETMQ, setup("rocketmq", "dledger", environment, "rocketmq/pids", true));
+        setups.put(ComparisonResultLine.ARGOSY, clusterSetup("argosy", "fsync", environment, "argosy", false));
+        setups.put(ComparisonResultLine.KAFKA, clusterSetup("kafka", "default", environment, "kafka/pids", false));
+        setups.put(
+                ComparisonResultLine.ROCKETMQ, clusterSetup("rocketmq", "dledger", environment, "rocketmq/pids", true));
         if (baseline != null) {
             Map<String, String> other =
                     Map.of("BENCH_WORK", directory.toString(), "BENCH_BASELINE", baseline.toString());
-            setups.put(ComparisonResultLine.BASELINE, setup("argosy", "fsync", other, "baseline", false));
+            setups.put(ComparisonResultLine.BASELINE, clusterSetup("argosy", "fsync", other, "baseline", false));
         }
         Map<String, ComparedSystem> systems = new HashMap<>();
         setups.forEach((name, setup) -> systems.put(name, new LocalBenchmarkCluster(setup, settleMax)));
         return systems;
     }
 
-    private LocalBenchmarkCluster.Setup setup(
+    private LocalBenchmarkCluster.Setup clusterSetup(
             String script, String variant, Map<String, String> environment, String pids, boolean suspendWhenIdle) {
         return new LocalBenchmarkCluster.Setup(
                 ROOT.resolve("benchmarks/systems/" + script + ".sh"),
@@ -148,7 +150,7 @@ final class CompareCommand implements Callable<Integer> {
                 suspendWhenIdle);
     }
 
-    private void record(
+    private void recordResult(
             Kind kind,
             ComparisonWorkload row,
             String system,
@@ -158,13 +160,13 @@ final class CompareCommand implements Callable<Integer> {
             throws IOException {
         Map<String, Double> rounded = new TreeMap<>(figures);
         rounded.replaceAll((name, value) -> Math.round(value * 1000) / 1000.0);
-        String invocation = started.truncatedTo(ChronoUnit.SECONDS).toString();
+        String invocation = startTime.truncatedTo(ChronoUnit.SECONDS).toString();
         ComparisonResults.append(
                 resultFile(), new ComparisonResultLine(kind, commit, invocation, row, system, round, rounded, details));
         if (kind == Kind.FAILURE) {
             failures++;
         }
-        Duration elapsed = Duration.between(started, Instant.now());
+        Duration elapsed = Duration.between(startTime, Instant.now());
         System.out.printf(
                 Locale.ROOT,
                 "%2d:%02d %s %s %s %d %s %s%n",

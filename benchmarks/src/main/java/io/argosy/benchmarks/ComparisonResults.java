@@ -93,7 +93,7 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
                 .toList());
     }
 
-    Optional<ComparisonResultLine> machine() {
+    Optional<ComparisonResultLine> machineDescription() {
         return lines.stream().filter(line -> line.kind() == Kind.MACHINE).findFirst();
     }
 
@@ -106,10 +106,10 @@ record ComparisonResults(List<ComparisonResultLine> lines) {
     }
 
     /** Returns the median and range of a metric over all rounds, or empty if no round has the metric. */
-    Optional<MedianAndRange> summary(ComparisonWorkload row, String system, String figure) {
+    Optional<MedianAndRange> medianAndRange(ComparisonWorkload row, String system, String metric) {
         List<Double> values = new ArrayList<>();
         for (ComparisonResultLine round : of(Kind.ROUND, row, system)) {
-            Optional.ofNullable(round.figures().get(figure)).ifPresent(values::add);
+            Optional.ofNullable(round.figures().get(metric)).ifPresent(values::add);
         }
         return values.isEmpty() ? Optional.empty() : Optional.of(MedianAndRange.of(values));
     }

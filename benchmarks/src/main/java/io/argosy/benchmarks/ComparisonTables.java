@@ -23,11 +23,11 @@ final class ComparisonTables {
     }
 
     /** Returns a table of each workload's median and range, followed by a description of the machine. */
-    String summary() {
+    String formatSummaryTable() {
         if (results.lines().isEmpty()) {
             return language.pick("No results have been recorded yet.\n", "尚未记录任何结果。\n");
         }
-        StringBuilder text = new StringBuilder(header(List.of(
+        StringBuilder text = new StringBuilder(formatHeader(List.of(
                 language.pick("Workload", "负载"),
                 language.pick("Metric", "指标"),
                 "Argosy",
@@ -37,7 +37,7 @@ final class ComparisonTables {
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             for (String other : systems(row)) {
                 if (!other.equals(ComparisonResultLine.ARGOSY)) {
-                    row.summaryMetrics().forEach(figure -> text.append(summaryLine(row, other, figure)));
+                    row.summaryMetrics().forEach(metric -> text.append(formatSummaryRow(row, other, metric)));
                 }
             }
         }
@@ -46,12 +46,12 @@ final class ComparisonTables {
                         "Each result is the median of the rounds, followed by their range. The ratio is Argosy's median"
                                 + " divided by the other median.\n",
                         "每项结果是各轮的中位数，括号内是各轮的范围。比值是 Argosy 的中位数除以对比对象的中位数。\n"));
-        results.machine().ifPresent(machine -> text.append(describeMachine(machine)));
-        return text.append('\n').append(conditions()).toString();
+        results.machineDescription().ifPresent(machine -> text.append(describeMachine(machine)));
+        return text.append('\n').append(describeTestConditions()).toString();
     }
 
     /** Describes the settings of {@link BrokerComparisonRunner} that differ between the systems. */
-    private String conditions() {
+    private String describeTestConditions() {
         return language.pick("""
                 - Each system runs three replicas. Argosy uses fsync and TLS between replicas; Kafka and RocketMQ use neither.
                 - Batched sends use a linger of 5 ms for Argosy, and 20 ms with 256 KiB batches for Kafka. The latency rows use the defaults, 1 ms and 5 ms.
@@ -65,7 +65,7 @@ final class ComparisonTables {
 
     /** Returns the summary table, followed by one table per workload with the results of each measurement round. */
     String allTables() {
-        StringBuilder text = new StringBuilder(summary());
+        StringBuilder text = new StringBuilder(formatSummaryTable());
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             if (systems(row).stream().anyMatch(system -> hasRounds(row, system))) {
                 text.append("\n### ").append(title(row)).append("\n\n").append(roundsTable(row));
@@ -84,33 +84,36 @@ final class ComparisonTables {
         return !results.of(Kind.ROUND, row, system).isEmpty();
     }
 
-    private String summaryLine(ComparisonWorkload row, String other, String figure) {
-        Optional<MedianAndRange> ours = results.summary(row, ComparisonResultLine.ARGOSY, figure);
-        Optional<MedianAndRange> theirs = results.summary(row, other, figure);
+    private String formatSummaryRow(ComparisonWorkload row, String other, String metric) {
+        Optional<MedianAndRange> ours = results.medianAndRange(row, ComparisonResultLine.ARGOSY, metric);
+        Optional<MedianAndRange> theirs = results.medianAndRange(row, other, metric);
         String ratio = ours.isPresent() && theirs.isPresent()
                 ? format("%.2f", ours.get().median() / theirs.get().median())
                 : "–";
-        return line(List.of(
+        return formatRow(List.of(
                 title(row),
-                label(figure),
-                result(row, ComparisonResultLine.ARGOSY, figure),
-                name(other),
-                result(row, other, figure),
+                metricLabel(metric),
+                formatMedianAndRange(row, ComparisonResultLine.ARGOSY, metric),
+                displayName(other),
+                formatMedianAndRange(row, other, metric),
                 ratio));
     }
 
     /** Formats a metric's median and range. Adds the failed sends, which a rate or latency alone would hide. */
-    private String result(ComparisonWorkload row, String system, String figure) {
+    private String formatMedianAndRange(ComparisonWorkload row, String system, String metric) {
         double failed = results.of(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
-        String note = failed > 0 && figure.equals(row.summaryMetrics().get(0))
+        String note = failed > 0 && metric.equals(row.summaryMetrics().get(0))
                 ? format(language.pick("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
                 : "";
-        return results.summary(row, system, figure)
+        return results.medianAndRange(row, system, metric)
                 .map(range -> format(
                         "%s (%s–%s)%s",
-                        number(figure, range.median()), number(figure, range.min()), number(figure, range.max()), note))
+                        formatNumber(metric, range.median()),
+                        formatNumber(metric, range.min()),
+                        formatNumber(metric, range.max()),
+                        note))
                 .orElse(language.pick("not measured", "未测量"));
     }
 
@@ -134,40 +137,40 @@ final class ComparisonTables {
 
     private String roundsTable(ComparisonWorkload row) {
         List<String> labels = new ArrayList<>(List.of(language.pick("System", "系统"), language.pick("Round", "轮次")));
-        row.columns().forEach(figure -> labels.add(label(figure)));
-        StringBuilder table = new StringBuilder(header(labels));
+        row.columns().forEach(metric -> labels.add(metricLabel(metric)));
+        StringBuilder table = new StringBuilder(formatHeader(labels));
         StringBuilder notes = new StringBuilder();
         for (String system : systems(row)) {
             for (ComparisonResultLine round : results.of(Kind.ROUND, row, system)) {
-                table.append(roundLine(
+                table.append(formatRoundRow(
                         row,
                         system,
                         Integer.toString(round.round()),
-                        figure -> Optional.ofNullable(round.figures().get(figure))));
+                        metric -> Optional.ofNullable(round.figures().get(metric))));
             }
             if (hasRounds(row, system)) {
-                table.append(roundLine(
+                table.append(formatRoundRow(
                         row,
                         system,
                         language.pick("**Median**", "**中位数**"),
-                        figure -> results.summary(row, system, figure).map(MedianAndRange::median)));
+                        metric -> results.medianAndRange(row, system, metric).map(MedianAndRange::median)));
             }
-            notes.append(notes(row, system));
+            notes.append(formatNotes(row, system));
         }
         return notes.isEmpty() ? table.toString() : table + "\n" + notes;
     }
 
-    private String roundLine(
+    private String formatRoundRow(
             ComparisonWorkload row, String system, String round, Function<String, Optional<Double>> figures) {
-        List<String> cells = new ArrayList<>(List.of(name(system), round));
+        List<String> cells = new ArrayList<>(List.of(displayName(system), round));
         row.columns()
-                .forEach(figure -> cells.add(figures.apply(figure)
-                        .map(value -> number(figure, value))
+                .forEach(metric -> cells.add(figures.apply(metric)
+                        .map(value -> formatNumber(metric, value))
                         .orElse("–")));
-        return line(cells);
+        return formatRow(cells);
     }
 
-    private String notes(ComparisonWorkload row, String system) {
+    private String formatNotes(ComparisonWorkload row, String system) {
         StringBuilder text = new StringBuilder();
         for (ComparisonResultLine warmUp : results.of(Kind.WARM_UP, row, system)) {
             text.append(format(
@@ -179,14 +182,14 @@ final class ComparisonTables {
                                     "- %s: warmed up for the maximum of %.0f s; the CPU time per message was still"
                                             + " falling.\n",
                                     "- %s：预热达到上限 %.0f 秒，每条消息的 CPU 时间仍在下降。\n"),
-                    name(system),
+                    displayName(system),
                     warmUp.figures().get(ComparisonMetricNames.SECONDS)));
         }
         for (ComparisonResultLine failure : results.of(Kind.FAILURE, row, system)) {
             String note = failure.round() == 0
                     ? language.pick("- %s: a step outside the rounds failed.\n", "- %s：测量轮次之外的一个步骤失败。\n")
                     : language.pick("- %s: round %d failed.\n", "- %s：第 %d 轮失败。\n");
-            text.append(format(note, name(system), failure.round()));
+            text.append(format(note, displayName(system), failure.round()));
         }
         return text.toString();
     }
@@ -206,7 +209,7 @@ final class ComparisonTables {
         };
     }
 
-    private String name(String system) {
+    private String displayName(String system) {
         return switch (system) {
             case ComparisonResultLine.ARGOSY -> "Argosy";
             case ComparisonResultLine.FEW_QUEUES -> language.pick("Argosy, 8 queues", "Argosy，8 个队列");
@@ -218,8 +221,8 @@ final class ComparisonTables {
         };
     }
 
-    private String label(String figure) {
-        return switch (figure) {
+    private String metricLabel(String metric) {
+        return switch (metric) {
             case ComparisonMetricNames.RATE -> language.pick("Messages/s", "消息数/秒");
             case ComparisonMetricNames.CPU -> language.pick("CPU µs/message", "CPU µs/消息");
             case ComparisonMetricNames.CLIENT_CPU -> language.pick("Client's part, µs", "其中客户端，µs");
@@ -231,12 +234,12 @@ final class ComparisonTables {
             case ComparisonMetricNames.IO_WAIT -> language.pick("I/O wait, %", "I/O 等待，%");
             case ComparisonMetricNames.EXTERNAL_CPU -> language.pick("Other load, %", "其他负载，%");
             case ComparisonMetricNames.DISK_RATE -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
-            default -> throw new IllegalArgumentException("unknown figure " + figure);
+            default -> throw new IllegalArgumentException("unknown figure " + metric);
         };
     }
 
-    private static String number(String figure, double value) {
-        return switch (figure) {
+    private static String formatNumber(String metric, double value) {
+        return switch (metric) {
             case ComparisonMetricNames.RATE,
                     ComparisonMetricNames.DRAIN_RATE,
                     ComparisonMetricNames.FAILURES,
@@ -246,11 +249,11 @@ final class ComparisonTables {
         };
     }
 
-    private static String header(List<String> labels) {
-        return line(labels) + "|" + String.join("|", Collections.nCopies(labels.size(), "---")) + "|\n";
+    private static String formatHeader(List<String> labels) {
+        return formatRow(labels) + "|" + String.join("|", Collections.nCopies(labels.size(), "---")) + "|\n";
     }
 
-    private static String line(List<String> cells) {
+    private static String formatRow(List<String> cells) {
         return "| " + String.join(" | ", cells) + " |\n";
     }
 

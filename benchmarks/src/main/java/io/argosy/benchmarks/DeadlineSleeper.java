@@ -10,13 +10,13 @@ final class DeadlineSleeper {
 
     private DeadlineSleeper() {}
 
-    static void until(long deadlineNanos) {
+    static void sleepUntil(long deadlineNanos) {
         for (long left = deadlineNanos - System.nanoTime(); left > 0; left = deadlineNanos - System.nanoTime()) {
             LockSupport.parkNanos(Math.min(left, STEP_NANOS));
         }
     }
 
-    static void seconds(double seconds) {
-        until(System.nanoTime() + (long) (seconds * 1e9));
+    static void sleepSeconds(double seconds) {
+        sleepUntil(System.nanoTime() + (long) (seconds * 1e9));
     }
 }

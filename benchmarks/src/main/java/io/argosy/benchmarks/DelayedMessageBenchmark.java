@@ -25,7 +25,7 @@ final class DelayedMessageBenchmark {
      * A conservative estimate of how many messages can be sent per second. It is used to choose due times so late that
      * all messages are stored before the first becomes due.
      */
-    private static final int FILLED_PER_SECOND = 15_000;
+    private static final int ESTIMATED_SENDS_PER_SECOND = 15_000;
 
     private static final Duration MONTH = Duration.ofDays(30);
     private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(2);
@@ -35,10 +35,10 @@ final class DelayedMessageBenchmark {
      *
      * @param rate the number of messages that become due per second
      * @param pendingCount the number of additional messages that are due in a month, as background load
-     * @param halfCount the number of additional transactional messages that are never committed or rolled back, as
+     * @param halfMessageCount the number of additional transactional messages that are never committed or rolled back, as
      *     background load
      */
-    record DelayWorkload(int rate, int dueSeconds, int sizeBytes, int pendingCount, int halfCount) {}
+    record DelayWorkload(int rate, int dueSeconds, int sizeBytes, int pendingCount, int halfMessageCount) {}
 
     private final BenchmarkContext context;
     private final Driver.Setup setup;
@@ -49,19 +49,22 @@ final class DelayedMessageBenchmark {
         this.setup = setup;
     }
 
-    BenchmarkResult run(DelayWorkload shape) {
+    BenchmarkResult run(DelayWorkload workload) {
         String topic = "bench-delay-" + Long.toString(System.currentTimeMillis(), 36);
         BenchmarkResult result = new BenchmarkResult();
         try (ArgosyClient client = ArgosyDriver.client(setup).build();
                 Producer producer = client.producer().build()) {
             Instant month = Instant.now().plus(MONTH);
             result.with(
-                    "waitingPerSecond", fill(shape.pendingCount, i -> sendDelayed(producer, topic, shape, i, month)));
-            result.with("halfPerSecond", fill(shape.halfCount, i -> sendHalfMessage(producer, topic, shape, i)));
-            producer.send(Message.of(topic, new byte[shape.sizeBytes])); // The first message auto-creates the topic.
+                    "waitingPerSecond",
+                    sendAndMeasureRate(workload.pendingCount, i -> sendDelayed(producer, topic, workload, i, month)));
+            result.with(
+                    "halfPerSecond",
+                    sendAndMeasureRate(workload.halfMessageCount, i -> sendHalfMessage(producer, topic, workload, i)));
+            producer.send(Message.of(topic, new byte[workload.sizeBytes])); // The first message auto-creates the topic.
             try (PullConsumer consumer = client.pullConsumer("bench-delay").build()) {
                 client.queues(topic).forEach(queue -> consumer.assign(queue, consumer.endOffset(queue)));
-                measure(producer, consumer, topic, shape, result);
+                measure(producer, consumer, topic, workload, result);
             }
         }
         return result.with("failures", (double) failures.get())
@@ -69,7 +72,7 @@ final class DelayedMessageBenchmark {
     }
 
     /** Sends the given number of messages, and returns the rate in messages per second. */
-    private double fill(int count, IntFunction<CompletableFuture<?>> send) {
+    private double sendAndMeasureRate(int count, IntFunction<CompletableFuture<?>> send) {
         if (count == 0) {
             return 0;
         }
@@ -97,28 +100,30 @@ final class DelayedMessageBenchmark {
         }
     }
 
-    private static byte[] body(DelayWorkload shape, int number, Instant due) {
-        return ByteBuffer.allocate(Math.max(16, shape.sizeBytes))
+    private static byte[] body(DelayWorkload workload, int number, Instant due) {
+        return ByteBuffer.allocate(Math.max(16, workload.sizeBytes))
                 .putLong(due.toEpochMilli())
                 .putLong(number)
                 .array();
     }
 
     private static CompletableFuture<?> sendDelayed(
-            Producer producer, String topic, DelayWorkload shape, int number, Instant due) {
-        return producer.sendAsync(
-                Message.builder(topic, body(shape, number, due)).deliverAt(due).build());
+            Producer producer, String topic, DelayWorkload workload, int number, Instant due) {
+        return producer.sendAsync(Message.builder(topic, body(workload, number, due))
+                .deliverAt(due)
+                .build());
     }
 
     private static CompletableFuture<?> sendHalfMessage(
-            Producer producer, String topic, DelayWorkload shape, int number) {
-        return producer.sendInTransactionAsync(Message.of(topic, body(shape, number, Instant.EPOCH)));
+            Producer producer, String topic, DelayWorkload workload, int number) {
+        return producer.sendInTransactionAsync(Message.of(topic, body(workload, number, Instant.EPOCH)));
     }
 
     private void measure(
-            Producer producer, PullConsumer consumer, String topic, DelayWorkload shape, BenchmarkResult result) {
-        int count = shape.rate * shape.dueSeconds;
-        Instant first = Instant.now().truncatedTo(ChronoUnit.MILLIS).plusSeconds(10 + count / FILLED_PER_SECOND);
+            Producer producer, PullConsumer consumer, String topic, DelayWorkload workload, BenchmarkResult result) {
+        int count = workload.rate * workload.dueSeconds;
+        Instant first =
+                Instant.now().truncatedTo(ChronoUnit.MILLIS).plusSeconds(10 + count / ESTIMATED_SENDS_PER_SECOND);
         long begun = System.nanoTime();
         SendListener told = new SendListener() {
             @Override
@@ -130,9 +135,12 @@ final class DelayedMessageBenchmark {
             }
         };
         for (int i = 0; i < count; i++) {
-            Instant due = first.plusMillis(i * 1000L / shape.rate);
+            Instant due = first.plusMillis(i * 1000L / workload.rate);
             producer.sendAsync(
-                    Message.builder(topic, body(shape, i, due)).deliverAt(due).build(), told);
+                    Message.builder(topic, body(workload, i, due))
+                            .deliverAt(due)
+                            .build(),
+                    told);
         }
         producer.flush();
         double rate = count / ((System.nanoTime() - begun) / 1e9);
@@ -143,7 +151,7 @@ final class DelayedMessageBenchmark {
             context.printProgress(
                     "filling took too long: some were due before they were stored; choose a lower --rate");
         }
-        receive(consumer, count, first.plusSeconds(shape.dueSeconds).plus(RECEIVE_TIMEOUT), result);
+        receive(consumer, count, first.plusSeconds(workload.dueSeconds).plus(RECEIVE_TIMEOUT), result);
     }
 
     private static void receive(PullConsumer consumer, int count, Instant until, BenchmarkResult result) {

@@ -40,7 +40,7 @@ final class DiskWriteBenchmark {
      */
     record DiskResult(double writerBytesPerSecond, double fsyncsPerSecond, Histogram fsyncNanos) {}
 
-    private record Writer(long bytes, long batches, double seconds, Histogram nanos) {
+    private record Writer(long bytes, long batches, double seconds, Histogram latencyNanos) {
         double bytesPerSecond() {
             return bytes / seconds;
         }
@@ -77,7 +77,7 @@ final class DiskWriteBenchmark {
             List<Double> rates =
                     done.stream().map(Writer::bytesPerSecond).sorted().toList();
             Histogram nanos = new Histogram(3);
-            done.forEach(writer -> nanos.add(writer.nanos));
+            done.forEach(writer -> nanos.add(writer.latencyNanos));
             double fsyncs = done.stream()
                     .mapToDouble(writer -> writer.batches / writer.seconds)
                     .sum();

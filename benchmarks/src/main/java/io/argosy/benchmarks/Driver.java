@@ -37,7 +37,7 @@ public interface Driver extends Closeable {
     boolean retryable(Throwable failure);
 
     /** Returns the servers' log write counters, or empty if the system does not expose them. */
-    default Optional<LogWrites> logWrites() throws Exception {
+    default Optional<LogWrites> logWriteStats() throws Exception {
         return Optional.empty();
     }
 

@@ -26,7 +26,7 @@ final class EndToEndLatencyBenchmark {
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile profile) throws Exception {
-        context.create(profile.target());
+        context.createTopics(profile.target());
         LoadStatistics sent = new LoadStatistics();
         LoadStatistics received = new LoadStatistics();
         Consumer<ByteBuffer> receiver = body -> received.recordCompletion(body.getLong(body.position()));
@@ -43,11 +43,11 @@ final class EndToEndLatencyBenchmark {
                 // measured as latency.
                 double deadline = System.nanoTime() + ATTACH_SECONDS_MAX * 1e9;
                 while (received.completedCount() == 0 && System.nanoTime() < deadline) {
-                    DeadlineSleeper.seconds(0.1);
+                    DeadlineSleeper.sleepSeconds(0.1);
                 }
                 BenchmarkContext.LoadMeasurement measured = context.measure(received);
                 BenchmarkResult result = new BenchmarkResult()
-                        .with(measured.slices(), profile.bodyBytes())
+                        .with(measured.intervals(), profile.bodyBytes())
                         .with(measured.latencies());
                 result.with("failures", (double) sent.failedCount());
                 sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));

@@ -19,19 +19,19 @@ import java.util.concurrent.atomic.AtomicLong;
 final class FailoverBenchmark {
 
     private static final int BODY_BYTES = 32;
-    private static final double CALM_SECONDS = 6;
+    private static final double STEADY_STATE_SECONDS = 6;
     /** An outage is over once acknowledgments have arrived for this many consecutive seconds. */
-    private static final int RECOVERED_SECONDS = 5;
+    private static final int STABLE_SECONDS_FOR_RECOVERY = 5;
 
     private static final double OUTAGE_SECONDS_MAX = 120;
     private static final double REJOIN_SECONDS = 15;
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(8);
+    private static final Duration READ_BACK_IDLE_TIMEOUT = Duration.ofSeconds(8);
     private static final double FIRST_MESSAGE_SECONDS_MAX = 60;
     private static final double READ_BACK_SECONDS_MAX = 180;
 
     private final BenchmarkContext context;
     private final NodeControlScript control;
-    private final LongestAckPauseTracker gaps = new LongestAckPauseTracker();
+    private final LongestAckPauseTracker ackPauseTracker = new LongestAckPauseTracker();
     private final BitSet acknowledged = new BitSet();
     private final AtomicLong errors = new AtomicLong();
     private volatile boolean finished;
@@ -42,7 +42,7 @@ final class FailoverBenchmark {
     }
 
     BenchmarkResult run(SendTargetSelector target, int kills) throws Exception {
-        context.create(target);
+        context.createTopics(target);
         String topic = target.topic(0);
         List<Double> gapsMillis = new ArrayList<>();
         try (Sender sender = context.driver().sender()) {
@@ -51,16 +51,16 @@ final class FailoverBenchmark {
             sending.start();
             awaitAcknowledgements(context.timing().warmUp().toMillis() / 1e3);
             for (int kill = 1; kill <= kills; kill++) {
-                awaitAcknowledgements(CALM_SECONDS);
+                awaitAcknowledgements(STEADY_STATE_SECONDS);
                 int leader = context.driver().leader(topic);
-                gaps.reset();
+                ackPauseTracker.reset();
                 control.run("kill", Integer.toString(leader));
-                awaitAcknowledgements(RECOVERED_SECONDS);
-                double millis = gaps.longestNanos() / 1e6;
+                awaitAcknowledgements(STABLE_SECONDS_FOR_RECOVERY);
+                double millis = ackPauseTracker.longestNanos() / 1e6;
                 gapsMillis.add(millis);
                 context.printProgress("kill %d: node %d, longest gap %,.0f ms", kill, leader, millis);
                 control.run("restart", Integer.toString(leader));
-                DeadlineSleeper.seconds(REJOIN_SECONDS);
+                DeadlineSleeper.sleepSeconds(REJOIN_SECONDS);
             }
             finished = true;
             sending.join(Duration.ofSeconds((long) OUTAGE_SECONDS_MAX).toMillis());
@@ -79,12 +79,12 @@ final class FailoverBenchmark {
             byte[] body = new byte[BODY_BYTES];
             ByteBuffer.wrap(body).putLong(number);
             while (!finished && !trySend(sender, topic, body)) {
-                DeadlineSleeper.seconds(0.005);
+                DeadlineSleeper.sleepSeconds(0.005);
             }
             if (finished) {
                 return;
             }
-            gaps.onAck(System.nanoTime());
+            ackPauseTracker.onAck(System.nanoTime());
             synchronized (acknowledged) {
                 acknowledged.set(number);
             }
@@ -108,9 +108,9 @@ final class FailoverBenchmark {
         long startNanos = System.nanoTime();
         int good = 0;
         while (good < seconds) {
-            long before = gaps.count();
-            DeadlineSleeper.seconds(1);
-            good = gaps.count() > before ? good + 1 : 0;
+            long before = ackPauseTracker.count();
+            DeadlineSleeper.sleepSeconds(1);
+            good = ackPauseTracker.count() > before ? good + 1 : 0;
             if (System.nanoTime() - startNanos > OUTAGE_SECONDS_MAX * 1e9) {
                 throw new IllegalStateException("no acknowledgements for " + OUTAGE_SECONDS_MAX + " s");
             }
@@ -128,9 +128,9 @@ final class FailoverBenchmark {
         try {
             double silence = 0;
             long startNanos = System.nanoTime();
-            while (silence < (seen.isEmpty() ? FIRST_MESSAGE_SECONDS_MAX : SILENCE_MAX.toSeconds())
+            while (silence < (seen.isEmpty() ? FIRST_MESSAGE_SECONDS_MAX : READ_BACK_IDLE_TIMEOUT.toSeconds())
                     && System.nanoTime() - startNanos < READ_BACK_SECONDS_MAX * 1e9) {
-                DeadlineSleeper.seconds(0.5);
+                DeadlineSleeper.sleepSeconds(0.5);
                 silence = (System.nanoTime() - lastNanos.get()) / 1e9;
             }
         } finally {

@@ -39,7 +39,7 @@ final class GrpcLoopbackBenchmark {
                 .setResponseMarshaller(new ByteArrayMarshaller())
                 .build();
         AtomicLong received = new AtomicLong();
-        Server server = PeerEndpoints.listener(
+        Server server = PeerEndpoints.serverBuilder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 2 * STREAM_MESSAGE_BYTES)
                 .addService(ServerServiceDefinition.builder("limits")
                         .addMethod(
@@ -47,7 +47,7 @@ final class GrpcLoopbackBenchmark {
                         .build())
                 .build()
                 .start();
-        ManagedChannel channel = PeerEndpoints.channel(
+        ManagedChannel channel = PeerEndpoints.channelBuilder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()),
                         2 * STREAM_MESSAGE_BYTES)
                 .build();

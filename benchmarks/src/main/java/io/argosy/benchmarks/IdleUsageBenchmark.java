@@ -15,17 +15,18 @@ final class IdleUsageBenchmark {
     }
 
     BenchmarkResult run(LoadGenerator.LoadProfile profile) throws Exception {
-        context.create(profile.target());
+        context.createTopics(profile.target());
         LoadStatistics counters = new LoadStatistics();
         context.printProgress("load for %d s", context.timing().warmUp().toSeconds());
         try (Sender sender = context.driver().sender()) {
             LoadGenerator load = LoadGenerator.start(profile, List.of(sender), counters);
-            DeadlineSleeper.until(System.nanoTime() + context.timing().warmUp().toNanos());
+            DeadlineSleeper.sleepUntil(
+                    System.nanoTime() + context.timing().warmUp().toNanos());
             load.stop();
             load.requireAcknowledged();
         }
         context.printProgress("settling for %.0f s", SETTLE_SECONDS);
-        DeadlineSleeper.seconds(SETTLE_SECONDS);
+        DeadlineSleeper.sleepSeconds(SETTLE_SECONDS);
         return measure();
     }
 
@@ -33,9 +34,9 @@ final class IdleUsageBenchmark {
     BenchmarkResult measure() {
         BenchmarkContext.LoadMeasurement measured = context.measureAfterWarmUp(new LoadStatistics());
         BenchmarkResult result = new BenchmarkResult()
-                .with(measured.slices(), 0)
+                .with(measured.intervals(), 0)
                 .withMemory(context.meter().residentMebibytes());
-        IntervalMeasurements total = measured.slices().total();
+        IntervalMeasurements total = measured.intervals().total();
         return result.with("cpuPercentOfACore", 100 * total.totalServerCpu() / total.seconds());
     }
 }

@@ -7,26 +7,26 @@ import java.util.TreeMap;
  * The message counts and CPU seconds of one measurement interval.
  *
  * @param messages the number of acknowledged or received messages
- * @param client the CPU time of this process
- * @param servers the CPU time of each server, by name
- * @param others the CPU time of all other processes
- * @param stolen the CPU time that the host gave to other virtual machines
+ * @param clientCpu the CPU time of this process
+ * @param cpuByServer the CPU time of each server, by name
+ * @param otherProcessesCpu the CPU time of all other processes
+ * @param stolenCpu the CPU time that the host gave to other virtual machines
  */
 record IntervalMeasurements(
         double seconds,
         long messages,
         long failures,
-        double client,
-        Map<String, Double> servers,
-        double others,
-        double stolen,
+        double clientCpu,
+        Map<String, Double> cpuByServer,
+        double otherProcessesCpu,
+        double stolenCpu,
         int processors) {
 
     /** An interval counts as disturbed if other processes and virtual machines use more of the CPU time. */
-    static final double OTHERS_SHARE_MAX = 0.08;
+    static final double EXTERNAL_CPU_SHARE_MAX = 0.08;
 
     IntervalMeasurements {
-        servers = Map.copyOf(servers);
+        cpuByServer = Map.copyOf(cpuByServer);
     }
 
     double rate() {
@@ -34,29 +34,29 @@ record IntervalMeasurements(
     }
 
     double totalServerCpu() {
-        return servers.values().stream().mapToDouble(Double::doubleValue).sum();
+        return cpuByServer.values().stream().mapToDouble(Double::doubleValue).sum();
     }
 
     /** Returns the share of the machine's CPU that other processes and virtual machines used. */
     double externalCpuShare() {
-        return (others + stolen) / (seconds * processors);
+        return (otherProcessesCpu + stolenCpu) / (seconds * processors);
     }
 
     boolean isUndisturbed() {
-        return externalCpuShare() <= OTHERS_SHARE_MAX;
+        return externalCpuShare() <= EXTERNAL_CPU_SHARE_MAX;
     }
 
     IntervalMeasurements plus(IntervalMeasurements other) {
-        Map<String, Double> sum = new TreeMap<>(servers);
-        other.servers.forEach((name, used) -> sum.merge(name, used, Double::sum));
+        Map<String, Double> sum = new TreeMap<>(cpuByServer);
+        other.cpuByServer.forEach((name, used) -> sum.merge(name, used, Double::sum));
         return new IntervalMeasurements(
                 seconds + other.seconds,
                 messages + other.messages,
                 failures + other.failures,
-                client + other.client,
+                clientCpu + other.clientCpu,
                 sum,
-                others + other.others,
-                stolen + other.stolen,
+                otherProcessesCpu + other.otherProcessesCpu,
+                stolenCpu + other.stolenCpu,
                 processors);
     }
 }

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 final class LoadGenerator {
 
     private static final int BODY_COUNT = 64;
-    private static final Duration END_MAX = Duration.ofSeconds(60);
+    private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(60);
     /**
      * If messages are due at intervals shorter than this, the sending thread oversleeps by this time and then sends all
      * due messages at once. Sleeping before each message would cost more than sending the message.
@@ -31,7 +31,7 @@ final class LoadGenerator {
      * @param threads the number of sending threads, which share the rate equally
      * @param inFlight the maximum number of unacknowledged messages, or 0 for the client's own limit
      * @param timestamped whether each body starts with its scheduled send time
-     * @param limit the total number of messages, or 0 for no limit
+     * @param messageLimit the total number of messages, or 0 for no limit
      */
     record LoadProfile(
             SendTargetSelector target,
@@ -40,7 +40,7 @@ final class LoadGenerator {
             int threads,
             int inFlight,
             boolean timestamped,
-            long limit) {
+            long messageLimit) {
 
         static LoadProfile unthrottled(SendTargetSelector target, int bodyBytes, int threads, int inFlight) {
             return new LoadProfile(target, bodyBytes, 0, threads, inFlight, false, 0);
@@ -51,7 +51,7 @@ final class LoadGenerator {
         }
 
         LoadProfile withTimestamps() {
-            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, true, limit);
+            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, true, messageLimit);
         }
 
         LoadProfile withLimit(long messages) {
@@ -183,7 +183,7 @@ final class LoadGenerator {
     }
 
     private boolean isFinished(long number) {
-        return stopped || finishing || (profile.limit > 0 && number >= profile.limit);
+        return stopped || finishing || (profile.messageLimit > 0 && number >= profile.messageLimit);
     }
 
     private byte[] body(long number, long dueNanos) {
@@ -197,7 +197,7 @@ final class LoadGenerator {
     }
 
     /** Waits until the configured number of messages has been acknowledged or has failed. */
-    void awaitLimit() throws Exception {
+    void awaitMessageLimit() throws Exception {
         for (Thread thread : threads) {
             thread.join();
         }
@@ -210,7 +210,7 @@ final class LoadGenerator {
     /** Stops sending, and waits for the outcome of the messages in flight. Their failures are counted. */
     void finish() throws Exception {
         finishing = true;
-        awaitLimit();
+        awaitMessageLimit();
     }
 
     /** Throws if no message was acknowledged, because the results would be meaningless. */
@@ -227,7 +227,7 @@ final class LoadGenerator {
     void stop() {
         stopped = true;
         threads.forEach(Thread::interrupt);
-        long deadlineNanos = System.nanoTime() + END_MAX.toNanos();
+        long deadlineNanos = System.nanoTime() + FINISH_TIMEOUT.toNanos();
         for (Thread thread : threads) {
             try {
                 thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime())));

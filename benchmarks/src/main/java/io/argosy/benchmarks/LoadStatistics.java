@@ -12,33 +12,33 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoadStatistics {
 
-    private final LongAdder done = new LongAdder();
-    private final LongAdder failed = new LongAdder();
+    private final LongAdder completedCount = new LongAdder();
+    private final LongAdder failedCount = new LongAdder();
     private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
     private final Recorder latencies = new Recorder(3);
     private @Nullable Histogram recycledHistogram;
 
     void done(int messages) {
-        done.add(messages);
+        completedCount.add(messages);
     }
 
     /** Counts one message, and records its latency from its scheduled send time. */
     void recordCompletion(long dueNanos) {
-        done.increment();
+        completedCount.increment();
         latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));
     }
 
     void failed(int messages, Throwable failure) {
-        failed.add(messages);
+        failedCount.add(messages);
         firstFailure.compareAndSet(null, failure);
     }
 
     long completedCount() {
-        return done.sum();
+        return completedCount.sum();
     }
 
     long failedCount() {
-        return failed.sum();
+        return failedCount.sum();
     }
 
     Optional<Throwable> firstFailure() {

@@ -63,7 +63,7 @@ final class LoadWorker {
             case CONNECT -> connect(workload);
             case PRODUCE ->
                 produce(workload, request, deadlineNanos -> {
-                    DeadlineSleeper.until(deadlineNanos);
+                    DeadlineSleeper.sleepUntil(deadlineNanos);
                     return 0;
                 });
             case PRODUCE_DURING_DRAIN -> produce(workload, request, this::drainRepeatedly);
@@ -83,7 +83,7 @@ final class LoadWorker {
                 if (attempt == CONNECT_ATTEMPTS || !driver(workload).retryable(e)) {
                     throw e;
                 }
-                DeadlineSleeper.seconds(1);
+                DeadlineSleeper.sleepSeconds(1);
             }
         }
     }
@@ -124,7 +124,7 @@ final class LoadWorker {
         backlog = Optional.empty();
         LoadStatistics counters = new LoadStatistics();
         LoadGenerator.start(workload.profile().withLimit(messages), List.of(sender(workload)), counters)
-                .awaitLimit();
+                .awaitMessageLimit();
         backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.completedCount()));
         return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.completedCount());
     }
@@ -167,7 +167,7 @@ final class LoadWorker {
         long progressNanos = startNanos;
         long seen = 0;
         while (seen < count && System.nanoTime() - startNanos < timeoutNanos) {
-            DeadlineSleeper.seconds(POLL_SECONDS);
+            DeadlineSleeper.sleepSeconds(POLL_SECONDS);
             long now = received.sum();
             if (now > seen) {
                 seen = now;
@@ -183,7 +183,7 @@ final class LoadWorker {
         closeSenders();
         if (topics.remove(workload.topic())) {
             driver(workload).deleteTopic(workload.topic());
-            DeadlineSleeper.seconds(FILE_DELETION_SECONDS);
+            DeadlineSleeper.sleepSeconds(FILE_DELETION_SECONDS);
         }
         return Map.of();
     }
@@ -225,7 +225,7 @@ final class LoadWorker {
     /** Measures message rate and CPU use from its creation until {@code end} is called. */
     private final class Window {
         private final ProcStatReader proc = ProcStatReader.ofThisMachine();
-        private final double ioWaitBefore = proc.ioWait();
+        private final double ioWaitBefore = proc.ioWaitSeconds();
         private final ResourceUsageMeter.OpenInterval interval = meter.startInterval();
         private double seconds;
 
@@ -238,12 +238,12 @@ final class LoadWorker {
             Map<String, Double> figures = new TreeMap<>();
             figures.put(ComparisonMetricNames.SECONDS, seconds);
             figures.put(ComparisonMetricNames.RATE, slice.rate());
-            figures.put(ComparisonMetricNames.CPU, (slice.client() + slice.totalServerCpu()) * 1e6 / messages);
-            figures.put(ComparisonMetricNames.CLIENT_CPU, slice.client() * 1e6 / messages);
+            figures.put(ComparisonMetricNames.CPU, (slice.clientCpu() + slice.totalServerCpu()) * 1e6 / messages);
+            figures.put(ComparisonMetricNames.CLIENT_CPU, slice.clientCpu() * 1e6 / messages);
             figures.put(ComparisonMetricNames.EXTERNAL_CPU, slice.externalCpuShare() * 100);
             figures.put(
                     ComparisonMetricNames.IO_WAIT,
-                    (proc.ioWait() - ioWaitBefore) * 100 / (seconds * slice.processors()));
+                    (proc.ioWaitSeconds() - ioWaitBefore) * 100 / (seconds * slice.processors()));
             return figures;
         }
     }

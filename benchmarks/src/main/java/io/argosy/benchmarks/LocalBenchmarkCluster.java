@@ -27,7 +27,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
      * The settings for running a broker cluster through its script.
      *
      * @param variant the server configuration, which is passed to the script's {@code start} command
-     * @param pids the directory with the servers' PID files
+     * @param pidDirectory the directory with the servers' PID files
      * @param log the file that receives the error output of the script and the clients
      * @param suspendWhenIdle whether to suspend the servers between measurements, because even when idle they use
      *     enough CPU to disturb the measurement of another system
@@ -36,21 +36,21 @@ final class LocalBenchmarkCluster implements ComparedSystem {
             Path script,
             String variant,
             Map<String, String> environment,
-            Path pids,
+            Path pidDirectory,
             Path log,
             boolean suspendWhenIdle) {}
 
     private final Setup setup;
-    private final Duration settleMax;
+    private final Duration idleWaitMax;
     private final Map<String, LoadWorkerProcess> workers = new HashMap<>();
     private final Set<Workload> warmedWorkloads = new HashSet<>();
     private Optional<Process> suspender = Optional.empty();
     private boolean started;
 
-    /** @param settleMax longest wait for the machine to become idle after a run */
-    LocalBenchmarkCluster(Setup setup, Duration settleMax) {
+    /** @param idleWaitMax longest wait for the machine to become idle after a run */
+    LocalBenchmarkCluster(Setup setup, Duration idleWaitMax) {
         this.setup = setup;
-        this.settleMax = settleMax;
+        this.idleWaitMax = idleWaitMax;
     }
 
     @Override
@@ -61,7 +61,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         } finally {
             if (setup.suspendWhenIdle) {
                 suspender = Optional.of(command(List.of(
-                                setup.script.resolveSibling("suspend.sh").toString(), setup.pids.toString()))
+                                setup.script.resolveSibling("suspend.sh").toString(), setup.pidDirectory.toString()))
                         .start());
             }
         }
@@ -80,7 +80,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     }
 
     private long dataMebibytes() throws IOException {
-        Path data = setup.pids.endsWith("pids") ? setup.pids.resolve("..") : setup.pids;
+        Path data = setup.pidDirectory.endsWith("pids") ? setup.pidDirectory.resolve("..") : setup.pidDirectory;
         try (Scanner output = new Scanner(
                 command(List.of("du", "-sm", data.toString())).start().inputReader())) {
             return output.nextLong();
@@ -102,8 +102,9 @@ final class LocalBenchmarkCluster implements ComparedSystem {
 
     @Override
     public double awaitIdle() throws IOException, InterruptedException {
-        ResourceUsageMeter.OpenInterval stretch = new ResourceUsageMeter(Optional.of(setup.pids)).startInterval();
-        execute(command(List.of("sync", "--file-system", setup.pids.toString())));
+        ResourceUsageMeter.OpenInterval stretch =
+                new ResourceUsageMeter(Optional.of(setup.pidDirectory)).startInterval();
+        execute(command(List.of("sync", "--file-system", setup.pidDirectory.toString())));
         awaitIdleMachine();
         return stretch.end(0, 0).totalServerCpu();
     }
@@ -112,10 +113,10 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         ProcStatReader proc = ProcStatReader.ofThisMachine();
         long startNanos = System.nanoTime();
         double cores = Double.MAX_VALUE;
-        while (cores > IDLE_CORES_MAX && System.nanoTime() - startNanos < settleMax.toNanos()) {
-            double before = proc.machineCpu().busySeconds() + proc.ioWait();
-            DeadlineSleeper.seconds(SAMPLE_SECONDS);
-            cores = (proc.machineCpu().busySeconds() + proc.ioWait() - before) / SAMPLE_SECONDS;
+        while (cores > IDLE_CORES_MAX && System.nanoTime() - startNanos < idleWaitMax.toNanos()) {
+            double before = proc.machineCpu().busySeconds() + proc.ioWaitSeconds();
+            DeadlineSleeper.sleepSeconds(SAMPLE_SECONDS);
+            cores = (proc.machineCpu().busySeconds() + proc.ioWaitSeconds() - before) / SAMPLE_SECONDS;
         }
     }
 
@@ -169,13 +170,13 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     }
 
     private ProcessBuilder script(String... arguments) {
-        List<String> words = new ArrayList<>(List.of(setup.script.toString()));
-        words.addAll(List.of(arguments));
-        return command(words);
+        List<String> args = new ArrayList<>(List.of(setup.script.toString()));
+        args.addAll(List.of(arguments));
+        return command(args);
     }
 
-    private ProcessBuilder command(List<String> words) {
-        ProcessBuilder builder = new ProcessBuilder(words).redirectError(Redirect.appendTo(setup.log.toFile()));
+    private ProcessBuilder command(List<String> args) {
+        ProcessBuilder builder = new ProcessBuilder(args).redirectError(Redirect.appendTo(setup.log.toFile()));
         builder.environment().putAll(setup.environment);
         return builder;
     }

@@ -19,16 +19,17 @@ final class ManyQueuesBenchmark {
     BenchmarkResult run(LoadGenerator.LoadProfile paced, LoadGenerator.LoadProfile flatOut) throws Exception {
         SendTargetSelector target = paced.target();
         long createNanos = System.nanoTime();
-        context.create(target);
+        context.createTopics(target);
         double createSeconds = (System.nanoTime() - createNanos) / 1e9;
         context.printProgress("created in %.1f s; settling", createSeconds);
-        DeadlineSleeper.seconds(SETTLE_SECONDS);
+        DeadlineSleeper.sleepSeconds(SETTLE_SECONDS);
         BenchmarkResult idle = new IdleUsageBenchmark(context).measure();
 
         LoadStatistics sent = new LoadStatistics();
         BenchmarkContext.LoadMeasurement measured = context.measure(paced, sent);
-        BenchmarkResult result =
-                new BenchmarkResult().with(measured.slices(), paced.bodyBytes()).with(measured.latencies());
+        BenchmarkResult result = new BenchmarkResult()
+                .with(measured.intervals(), paced.bodyBytes())
+                .with(measured.latencies());
         sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
         try (Sender sender = context.driver().sender()) {
             LoadStatistics counters = new LoadStatistics();
@@ -37,7 +38,7 @@ final class ManyQueuesBenchmark {
                 context.printProgress("as fast as possible");
                 result.with(
                         "peakPerSecond",
-                        context.measureAfterWarmUp(counters).slices().total().rate());
+                        context.measureAfterWarmUp(counters).intervals().total().rate());
             } finally {
                 load.stop();
             }
@@ -71,7 +72,7 @@ final class ManyQueuesBenchmark {
                     if (System.nanoTime() - startNanos > FIRST_ACKNOWLEDGEMENT_SECONDS_MAX * 1e9) {
                         throw e;
                     }
-                    DeadlineSleeper.seconds(0.02);
+                    DeadlineSleeper.sleepSeconds(0.02);
                 }
             }
         }

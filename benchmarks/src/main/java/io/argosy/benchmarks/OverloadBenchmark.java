@@ -21,9 +21,9 @@ final class OverloadBenchmark {
     BenchmarkResult run(LoadGenerator.LoadProfile peakShape, Driver impatient, int producers, double factor)
             throws Exception {
         SendTargetSelector target = peakShape.target();
-        context.create(target);
+        context.createTopics(target);
         double peak = context.measure(peakShape, new LoadStatistics())
-                .slices()
+                .intervals()
                 .total()
                 .rate();
         context.printProgress("peak %,.0f/s; now %.0f times as much from %d producers", peak, factor, producers);
@@ -49,8 +49,8 @@ final class OverloadBenchmark {
         for (Sender sender : senders) {
             sender.close();
         }
-        IntervalMeasurements total = measured.slices().total();
-        BenchmarkResult result = new BenchmarkResult().with(measured.slices(), peakShape.bodyBytes());
+        IntervalMeasurements total = measured.intervals().total();
+        BenchmarkResult result = new BenchmarkResult().with(measured.intervals(), peakShape.bodyBytes());
         result.with(measured.latencies());
         result.with("peakPerSecond", peak);
         result.with("offeredPerSecond", (total.messages() + total.failures()) / total.seconds());

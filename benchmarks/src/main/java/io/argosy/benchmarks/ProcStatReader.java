@@ -19,10 +19,10 @@ final class ProcStatReader {
     private static final int IO_WAIT_FIELD = 5;
     private static final int STEAL_FIELD = 8;
 
-    private final Path proc;
+    private final Path procDirectory;
 
-    ProcStatReader(Path proc) {
-        this.proc = proc;
+    ProcStatReader(Path procDirectory) {
+        this.procDirectory = procDirectory;
     }
 
     static ProcStatReader ofThisMachine() {
@@ -40,37 +40,37 @@ final class ProcStatReader {
     record Machine(double busySeconds, double stealSeconds) {}
 
     Machine machineCpu() {
-        double busy = processes().stream()
+        double busy = cpuOfAllProcesses().stream()
                 .filter(process -> process.parentPid != KTHREADD_PID)
                 .mapToDouble(Cpu::secondsWithChildren)
                 .sum();
-        return new Machine(busy, total(STEAL_FIELD));
+        return new Machine(busy, totalCpuSeconds(STEAL_FIELD));
     }
 
     /** Seconds that all processors have been idle while disk I/O was outstanding, since the machine started. */
-    double ioWait() {
-        return total(IO_WAIT_FIELD);
+    double ioWaitSeconds() {
+        return totalCpuSeconds(IO_WAIT_FIELD);
     }
 
-    private double total(int field) {
-        try (Stream<String> lines = Files.lines(proc.resolve("stat"))) {
+    private double totalCpuSeconds(int field) {
+        try (Stream<String> lines = Files.lines(procDirectory.resolve("stat"))) {
             return Double.parseDouble(lines.findFirst().orElseThrow().split("\\s+", -1)[field]) / TICKS_PER_SECOND;
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + proc.resolve("stat"), e);
+            throw new UncheckedIOException("cannot read " + procDirectory.resolve("stat"), e);
         }
     }
 
     /** Returns the CPU seconds of a process, or empty if it has exited. */
-    OptionalDouble process(long pid) {
-        return read(proc.resolve(Long.toString(pid)))
+    OptionalDouble processCpuSeconds(long pid) {
+        return read(procDirectory.resolve(Long.toString(pid)))
                 .map(process -> OptionalDouble.of(process.ownSeconds))
                 .orElseGet(OptionalDouble::empty);
     }
 
     /** Returns the CPU seconds of the running threads of a process whose names begin with one of the prefixes. */
-    double threads(long pid, List<String> prefixes) throws IOException {
+    double threadCpuSeconds(long pid, List<String> prefixes) throws IOException {
         double seconds = 0;
-        try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc.resolve(pid + "/task"))) {
+        try (DirectoryStream<Path> threads = Files.newDirectoryStream(procDirectory.resolve(pid + "/task"))) {
             for (Path thread : threads) {
                 try {
                     if (prefixes.stream().anyMatch(Files.readString(thread.resolve("comm"))::startsWith)) {
@@ -91,17 +91,17 @@ final class ProcStatReader {
 
     /** Returns the resident memory of a process in MiB, or empty if it has exited. */
     OptionalDouble residentMebibytes(long pid) {
-        return mebibytes(pid, "VmRSS:");
+        return readMemoryMebibytes(pid, "VmRSS:");
     }
 
     /** Returns the highest resident memory that a process has had in MiB, or empty if it has exited. */
     OptionalDouble peakResidentMebibytes(long pid) {
-        return mebibytes(pid, "VmHWM:");
+        return readMemoryMebibytes(pid, "VmHWM:");
     }
 
-    private OptionalDouble mebibytes(long pid, String field) {
+    private OptionalDouble readMemoryMebibytes(long pid, String field) {
         try {
-            return Files.readString(proc.resolve(Long.toString(pid)).resolve("status"))
+            return Files.readString(procDirectory.resolve(Long.toString(pid)).resolve("status"))
                     .lines()
                     .filter(line -> line.startsWith(field))
                     .mapToDouble(line -> Double.parseDouble(line.replaceAll("[^0-9]", "")) / 1024)
@@ -118,12 +118,12 @@ final class ProcStatReader {
      */
     private record Cpu(long parentPid, double ownSeconds, double secondsWithChildren) {}
 
-    private List<Cpu> processes() {
+    private List<Cpu> cpuOfAllProcesses() {
         List<Cpu> processes = new ArrayList<>();
-        try (DirectoryStream<Path> directories = Files.newDirectoryStream(proc, "[0-9]*")) {
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(procDirectory, "[0-9]*")) {
             directories.forEach(directory -> read(directory).ifPresent(processes::add));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot list " + proc, e);
+            throw new UncheckedIOException("cannot list " + procDirectory, e);
         }
         return processes;
     }

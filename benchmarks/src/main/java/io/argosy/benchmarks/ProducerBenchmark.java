@@ -25,7 +25,7 @@ final class ProducerBenchmark {
      */
     BenchmarkResult run(LoadGenerator.LoadProfile profile, int producers, Optional<Path> diskDirectory)
             throws Exception {
-        context.create(profile.target());
+        context.createTopics(profile.target());
         LoadStatistics counters = new LoadStatistics();
         List<Sender> senders = new ArrayList<>();
         try {
@@ -38,14 +38,14 @@ final class ProducerBenchmark {
             LoadGenerator load = LoadGenerator.start(profile, senders, counters);
             try {
                 context.warmUp();
-                before = context.driver().logWrites();
+                before = context.driver().logWriteStats();
                 measured = context.measureAfterWarmUp(counters);
-                after = context.driver().logWrites();
+                after = context.driver().logWriteStats();
             } finally {
                 load.stop();
             }
             load.requireAcknowledged();
-            BenchmarkResult result = new BenchmarkResult().with(measured.slices(), profile.bodyBytes());
+            BenchmarkResult result = new BenchmarkResult().with(measured.intervals(), profile.bodyBytes());
             if (measured.latencies().getTotalCount() > 0) {
                 result.with(measured.latencies());
             }
@@ -56,7 +56,7 @@ final class ProducerBenchmark {
             }
             senders.clear();
             if (before.isPresent() && after.isPresent()) {
-                disk(result, before.get(), after.get(), diskDirectory);
+                addDiskMetrics(result, before.get(), after.get(), diskDirectory);
             }
             return result;
         } finally {
@@ -66,7 +66,7 @@ final class ProducerBenchmark {
         }
     }
 
-    private void disk(BenchmarkResult result, LogWrites before, LogWrites after, Optional<Path> directory)
+    private void addDiskMetrics(BenchmarkResult result, LogWrites before, LogWrites after, Optional<Path> directory)
             throws Exception {
         double messages = after.messages() - before.messages();
         double bytes = after.bytes() - before.bytes();

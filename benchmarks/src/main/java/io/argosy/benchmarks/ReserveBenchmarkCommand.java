@@ -31,7 +31,8 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        ReservePoolBenchmark pool = new ReservePoolBenchmark(options.directory(), options.basePort(), options.scale());
+        ReservePoolBenchmark pool =
+                new ReservePoolBenchmark(options.directory(), options.basePort(), options.scaleFactor());
         for (Part part : parts) {
             System.out.println("==> " + part.name().toLowerCase(Locale.ROOT));
             switch (part) {
@@ -41,7 +42,7 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
                                     options.basePort(),
                                     queues,
                                     options.roundsOr(8),
-                                    options.scale())
+                                    options.scaleFactor())
                             .run();
                 case LATENCY -> pool.measureLatency(options.megabytesPerSecondOr(40), options.roundsOr(4));
                 case MEMORY -> pool.measureMemory();

@@ -18,10 +18,10 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
     private static final int QUEUES = 4;
 
     /** The quiet topic gets one of this many messages, so that a full pool spans most of the log. */
-    private static final int QUIET_ONE_IN = 8;
+    private static final int SENDS_PER_QUIET_TOPIC_MESSAGE = 8;
 
     private final LoadStatistics statistics = new LoadStatistics();
-    private final AtomicLong quietMessagesLeft = new AtomicLong();
+    private final AtomicLong quietTopicMessagesLeft = new AtomicLong();
     private final Driver driver;
     private final Driver.Sender sender;
     private final LoadGenerator generator;
@@ -45,7 +45,7 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
     /** Starts to send bodies of this total size to the topic. */
     void divertToTopic(String topic, long bytes) {
         quietTopic = topic;
-        quietMessagesLeft.set(bytes / BODY_BYTES);
+        quietTopicMessagesLeft.set(bytes / BODY_BYTES);
     }
 
     /** Returns the bytes of the acknowledged bodies. Throws if a send has failed, because it has no latency. */
@@ -75,7 +75,7 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
     private final class DivertingSender implements Driver.Sender {
 
         private final Driver.Sender target;
-        private long sent;
+        private long sentCount;
 
         DivertingSender(Driver.Sender target) {
             this.target = target;
@@ -83,7 +83,8 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
 
         @Override
         public void send(String topic, int queue, byte[] body, Driver.Completion completion) throws Exception {
-            boolean quiet = ++sent % QUIET_ONE_IN == 0 && quietMessagesLeft.getAndDecrement() > 0;
+            boolean quiet =
+                    ++sentCount % SENDS_PER_QUIET_TOPIC_MESSAGE == 0 && quietTopicMessagesLeft.getAndDecrement() > 0;
             target.send(quiet ? quietTopic : topic, queue, body, completion);
         }
 

@@ -17,9 +17,9 @@ import org.HdrHistogram.Histogram;
  * Measures the send latency and the broker's memory while a flood pushes the backlog of a quiet topic out of the log
  * and into the reserve pool. benchmarks/README.md describes the method.
  *
- * @param scale the factor by which data sizes are multiplied
+ * @param dataSizeFactor the factor by which data sizes are multiplied
  */
-record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
+record ReservePoolBenchmark(Path workDirectory, int basePort, double dataSizeFactor) {
 
     private static final int LATENCY_LOG_MEBIBYTES = 768;
     private static final int MEMORY_LOG_MEBIBYTES = 1024;
@@ -28,13 +28,13 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
     private static final double MEMORY_MEGABYTES_PER_SECOND = 200;
 
     /** The size of the pool, as a fraction of the log limit. */
-    private static final double POOL_SHARE = 0.1;
+    private static final double POOL_TO_LOG_RATIO = 0.1;
 
     /** The bodies of the quiet topic as a fraction of the pool. The rest of the pool is left for their headers. */
-    private static final double BACKLOG_SHARE = 0.9;
+    private static final double BACKLOG_TO_POOL_RATIO = 0.9;
 
     /** The fraction of the log limit at which the oldest messages are deleted. */
-    private static final double TRIM_SHARE = 0.75;
+    private static final double TRIM_THRESHOLD_RATIO = 0.75;
 
     private static final double SAMPLE_SECONDS = 0.25;
 
@@ -49,7 +49,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
     }
 
     private record Sample(
-            Histogram latencyNanos, double peakMebibytes, double savedMebibytes, double externalCpuShare) {
+            Histogram latencyNanos, double peakMebibytes, double savedMessageMebibytes, double externalCpuShare) {
 
         double p99Millis() {
             return latencyNanos.getValueAtPercentile(99) / 1e6;
@@ -60,13 +60,13 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
     void measureLatency(double megabytesPerSecond, int rounds) throws Exception {
         List<Map<Phase, Sample>> results = measure(3, LATENCY_LOG_MEBIBYTES, megabytesPerSecond, 0, rounds);
         for (Phase phase : Phase.values()) {
-            summarize(
+            printSummary(
                     "send p99, pool " + nameOf(phase) + ", ms",
                     results,
                     round -> sampleOf(round, phase).p99Millis());
         }
         for (Phase phase : List.of(Phase.FILLING, Phase.FULL)) {
-            summarize(
+            printSummary(
                     "ratio of " + nameOf(phase) + " to empty",
                     results,
                     round -> sampleOf(round, phase).p99Millis()
@@ -84,11 +84,11 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
     /** @param firstRound 0 to start with a round that only fills the log and warms up the JVMs; otherwise 1 */
     private List<Map<Phase, Sample>> measure(
             int replicas, int logMebibytes, double megabytesPerSecond, int firstRound, int rounds) throws Exception {
-        long logBytes = Math.max(1, Math.round(logMebibytes * scale)) << 20;
-        long backlogBytes = (long) (BACKLOG_SHARE * POOL_SHARE * logBytes);
+        long logBytes = Math.max(1, Math.round(logMebibytes * dataSizeFactor)) << 20;
+        long backlogBytes = (long) (BACKLOG_TO_POOL_RATIO * POOL_TO_LOG_RATIO * logBytes);
         print(
                 "%d MiB of log, %.0f MiB of pool, %.0f MB/s",
-                logBytes >> 20, POOL_SHARE * (logBytes >> 20), megabytesPerSecond);
+                logBytes >> 20, POOL_TO_LOG_RATIO * (logBytes >> 20), megabytesPerSecond);
         List<Map<Phase, Sample>> results = new ArrayList<>();
         try (ScriptedCluster cluster = new ScriptedCluster(workDirectory.resolve("primary"), basePort, replicas)) {
             cluster.start(
@@ -108,7 +108,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
                                 nameOf(phase) + ":",
                                 sample.latencyNanos.getValueAtPercentile(50) / 1e6,
                                 sample.p99Millis(),
-                                sample.savedMebibytes,
+                                sample.savedMessageMebibytes,
                                 sample.peakMebibytes,
                                 100 * sample.externalCpuShare);
                     }
@@ -116,7 +116,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
                         results.add(samples);
                     }
                     cluster.runCli("topic", "delete", topic, "--permanent", "--yes");
-                    ScriptedCluster.await("an empty pool", () -> savedBytes(cluster) == 0);
+                    ScriptedCluster.await("an empty pool", () -> savedMessageBytes(cluster) == 0);
                 }
             }
         }
@@ -132,11 +132,11 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
         double savedBytes = 0;
         long startBytes = load.acknowledgedBytes();
         long pid = cluster.leaderPid();
-        ResourceUsageMeter.OpenInterval interval = cluster.meter().startInterval();
+        ResourceUsageMeter.OpenInterval interval = cluster.resourceUsageMeter().startInterval();
         load.takeLatencies();
         for (boolean over = false; !over; ) {
-            DeadlineSleeper.seconds(SAMPLE_SECONDS);
-            savedBytes = savedBytes(cluster);
+            DeadlineSleeper.sleepSeconds(SAMPLE_SECONDS);
+            savedBytes = savedMessageBytes(cluster);
             if (phase == Phase.EMPTY && savedBytes > 0) {
                 break; // The latencies of the first saving belong to the next phase.
             }
@@ -151,7 +151,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
             over = switch (phase) {
                 case EMPTY -> false;
                 case FILLING -> savedBytes >= backlogBytes;
-                case FULL -> sentBytes > TRIM_SHARE * logBytes / 2;
+                case FULL -> sentBytes > TRIM_THRESHOLD_RATIO * logBytes / 2;
             };
         }
         return new Sample(
@@ -161,7 +161,7 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
                 interval.end(0, 0).externalCpuShare());
     }
 
-    private static double savedBytes(ScriptedCluster cluster) throws IOException, InterruptedException {
+    private static double savedMessageBytes(ScriptedCluster cluster) throws IOException, InterruptedException {
         return cluster.leaderMetrics().getOrDefault("argosy_topic_saved_bytes", 0.0);
     }
 
@@ -173,9 +173,9 @@ record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
         return phase.name().toLowerCase(Locale.ROOT);
     }
 
-    private static <T> void summarize(String name, List<T> rounds, ToDoubleFunction<T> figure) {
+    private static <T> void printSummary(String name, List<T> rounds, ToDoubleFunction<T> metric) {
         MedianAndRange values =
-                MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
+                MedianAndRange.of(rounds.stream().mapToDouble(metric).boxed().toList());
         print("%s: median %.2f, range %.2f to %.2f", name, values.median(), values.min(), values.max());
     }
 }

@@ -61,7 +61,7 @@ final class ResourceUsageMeter {
     }
 
     private double clientCpuSeconds() {
-        return proc.process(ProcessHandle.current().pid()).orElse(0);
+        return proc.processCpuSeconds(ProcessHandle.current().pid()).orElse(0);
     }
 
     /** A measurement interval that has started, with the CPU counters at its start. */
@@ -75,7 +75,7 @@ final class ResourceUsageMeter {
         private Map<String, Double> cpuByServer(Map<String, Long> pids) {
             Map<String, Double> used = new TreeMap<>();
             pids.forEach((name, pid) -> {
-                OptionalDouble cpu = proc.process(pid);
+                OptionalDouble cpu = proc.processCpuSeconds(pid);
                 if (cpu.isPresent()) {
                     used.put(name, cpu.getAsDouble());
                 }

@@ -40,7 +40,7 @@ final class ScriptedBenchmarkOptions {
     }
 
     /** Returns the factor by which durations and data sizes are multiplied. */
-    double scale() {
+    double scaleFactor() {
         return timePercent / 100.0;
     }
 }

@@ -42,7 +42,7 @@ final class ScriptedCluster implements AutoCloseable {
     }
 
     /** Keeps the broker group at a feature level, as {@code argosy raft features --hold} does. Call it before {@link #start}. */
-    void holdFeatureLevel(int level) throws IOException {
+    void capFeatureLevel(int level) throws IOException {
         for (int replica = 1; replica <= replicas; replica++) {
             Path data = Files.createDirectories(directory.resolve("broker-" + replica));
             Files.writeString(data.resolve("feature-hold"), level + "\n");
@@ -72,7 +72,7 @@ final class ScriptedCluster implements AutoCloseable {
                 new Driver.Setup(endpoints(), Map.of("secretFile", secretFile().toString()), Optional.empty()));
     }
 
-    ResourceUsageMeter meter() {
+    ResourceUsageMeter resourceUsageMeter() {
         return new ResourceUsageMeter(Optional.of(directory));
     }
 
@@ -81,7 +81,8 @@ final class ScriptedCluster implements AutoCloseable {
     }
 
     long leaderPid() {
-        return Optional.ofNullable(meter().serverPids().get(leaderName())).orElseThrow();
+        return Optional.ofNullable(resourceUsageMeter().serverPids().get(leaderName()))
+                .orElseThrow();
     }
 
     /** Returns the leader's metrics. Fails if the leader has changed, which would distort the results. */
@@ -155,7 +156,7 @@ final class ScriptedCluster implements AutoCloseable {
             if (System.nanoTime() - startNanos > WAIT_MAX.toNanos()) {
                 throw new IOException("timed out while waiting for " + what);
             }
-            DeadlineSleeper.seconds(POLL_SECONDS);
+            DeadlineSleeper.sleepSeconds(POLL_SECONDS);
         }
     }
 

@@ -7,9 +7,9 @@ import java.util.List;
  *
  * @param topics the topics, used in round-robin order
  * @param queues the number of queues of each topic
- * @param everyQueue true to send to all queues in round-robin order, false to let the client choose
+ * @param sendsToEveryQueue true to send to all queues in round-robin order, false to let the client choose
  */
-record SendTargetSelector(List<String> topics, int queues, boolean everyQueue) {
+record SendTargetSelector(List<String> topics, int queues, boolean sendsToEveryQueue) {
 
     SendTargetSelector {
         topics = List.copyOf(topics);
@@ -24,6 +24,6 @@ record SendTargetSelector(List<String> topics, int queues, boolean everyQueue) {
     }
 
     int queue(long number) {
-        return everyQueue ? (int) (number / topics.size() % queues) : Driver.Sender.ANY_QUEUE;
+        return sendsToEveryQueue ? (int) (number / topics.size() % queues) : Driver.Sender.ANY_QUEUE;
     }
 }

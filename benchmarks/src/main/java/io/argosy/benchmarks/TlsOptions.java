@@ -89,7 +89,7 @@ public final class TlsOptions {
     }
 
     /** Returns why the options are invalid, or empty if they are valid. */
-    public Optional<String> problem() {
+    public Optional<String> validationError() {
         if (caFile != null && insecure) {
             return Optional.of("--tls-ca and --tls-insecure cannot be combined");
         }

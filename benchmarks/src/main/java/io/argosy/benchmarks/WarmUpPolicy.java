@@ -14,7 +14,7 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
 
     static final int STEP_SECONDS = 5;
 
-    private static final double FALL_MAX = 0.03;
+    private static final double STABLE_CPU_DECREASE_MAX = 0.03;
 
     static WarmUpPolicy ofSeconds(int min, int max) {
         return new WarmUpPolicy(min / STEP_SECONDS, max / STEP_SECONDS);
@@ -42,6 +42,6 @@ record WarmUpPolicy(int stepsMin, int stepsMax) {
                 MedianAndRange.of(cpuPerMessage.subList(steps - quarter, steps)).median();
         double before = MedianAndRange.of(cpuPerMessage.subList(steps - 2 * quarter, steps - quarter))
                 .median();
-        return last >= before * (1 - FALL_MAX);
+        return last >= before * (1 - STABLE_CPU_DECREASE_MAX);
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkDocsGeneratorTest {
 
     private static final Path ROOT = Path.of("..");
-    private static final ComparisonWorkload ROW = ComparisonWorkload.THROUGHPUT_1K;
+    private static final ComparisonWorkload WORKLOAD = ComparisonWorkload.THROUGHPUT_1K;
 
     private final List<ComparisonResultLine> lines = new ArrayList<>();
 
@@ -44,7 +44,7 @@ class BenchmarkDocsGeneratorTest {
         addRounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
         addRounds("a", "1", ComparisonResultLine.BASELINE, 777);
         lines.add(new ComparisonResultLine(
-                Kind.FAILURE, "a", "1", ROW, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
+                Kind.FAILURE, "a", "1", WORKLOAD, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
 
         BenchmarkDocsGenerator.publish(root, new ComparisonResults(lines).forPublication());
 
@@ -66,7 +66,7 @@ class BenchmarkDocsGeneratorTest {
 
         assertThat(new ComparisonResults(lines)
                         .latest()
-                        .summary(ROW, ComparisonResultLine.ARGOSY, ComparisonMetricNames.RATE))
+                        .medianAndRange(WORKLOAD, ComparisonResultLine.ARGOSY, ComparisonMetricNames.RATE))
                 .contains(new MedianAndRange(30, 20, 40));
     }
 
@@ -86,7 +86,7 @@ class BenchmarkDocsGeneratorTest {
                     Kind.ROUND,
                     commit,
                     started,
-                    ROW,
+                    WORKLOAD,
                     system,
                     i + 1,
                     Map.of(ComparisonMetricNames.RATE, rates[i]),

@@ -14,17 +14,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BenchmarkReportTest {
 
-    private static final String ROW = "produce-1k-4";
+    private static final String WORKLOAD_NAME = "produce-1k-4";
 
     private final List<Entry> entries = new ArrayList<>();
 
-    private void addResult(String contestant, int run, String at, Map<String, Double> figures) {
-        entries.add(new Entry(ROW, contestant, run, at, "abc", 14, 15, figures));
+    private void addResult(String configuration, int run, String at, Map<String, Double> figures) {
+        entries.add(new Entry(WORKLOAD_NAME, configuration, run, at, "abc", 14, 15, figures));
     }
 
-    private void rate(String contestant, double... rates) {
+    private void addRateResults(String configuration, double... rates) {
         for (int i = 0; i < rates.length; i++) {
-            addResult(contestant, i + 1, "2026-01-01T00:00:0" + i + "Z", Map.of("messagesPerSecond", rates[i]));
+            addResult(configuration, i + 1, "2026-01-01T00:00:0" + i + "Z", Map.of("messagesPerSecond", rates[i]));
         }
     }
 
@@ -36,9 +36,9 @@ class BenchmarkReportTest {
 
     @Test
     void tableShowsMinMedianMaxAndDurability() throws IOException {
-        rate("kafka", 90_000, 110_000, 100_000);
+        addRateResults("kafka", 90_000, 110_000, 100_000);
 
-        assertThat(BenchmarkReport.markdown(entries))
+        assertThat(BenchmarkReport.toMarkdown(entries))
                 .contains("| metric | kafka |", "| acknowledged after | memory of all in-sync replicas, no fsync |")
                 .contains("| messagesPerSecond | 90,000 / **100,000** / 110,000 |")
                 .contains("| runs | 3 |", "| undisturbed intervals | 42/45 |");
@@ -49,14 +49,14 @@ class BenchmarkReportTest {
         addResult("kafka", 1, "2026-01-01", Map.of("messagesPerSecond", 1000.0));
         addResult("kafka", 1, "2026-01-02", Map.of("messagesPerSecond", 3000.0));
 
-        assertThat(BenchmarkReport.markdown(entries)).contains("| messagesPerSecond | **3,000** |");
+        assertThat(BenchmarkReport.toMarkdown(entries)).contains("| messagesPerSecond | **3,000** |");
     }
 
     @Test
     void runWithOnlyNoisyIntervalsIsFlagged() throws IOException {
-        entries.add(new Entry(ROW, "kafka", 1, "a", "abc", 0, 15, Map.of("messagesPerSecond", 500.0)));
+        entries.add(new Entry(WORKLOAD_NAME, "kafka", 1, "a", "abc", 0, 15, Map.of("messagesPerSecond", 500.0)));
 
-        assertThat(BenchmarkReport.markdown(entries)).contains("0/15 ~ |");
+        assertThat(BenchmarkReport.toMarkdown(entries)).contains("0/15 ~ |");
     }
 
     @Test

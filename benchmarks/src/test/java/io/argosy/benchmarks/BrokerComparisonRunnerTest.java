@@ -142,7 +142,8 @@ class BrokerComparisonRunnerTest {
     @Test
     void everyUnpublishedWorkloadIsAValidCommand() throws Exception {
         List<CommandWorkload> all = CommandWorkload.all();
-        String parts = String.join(",", all.stream().map(CommandWorkload::part).toList());
+        String parts =
+                String.join(",", all.stream().map(CommandWorkload::suitePart).toList());
         String configurations =
                 String.join(",", CommandWorkload.configurations().keySet());
 

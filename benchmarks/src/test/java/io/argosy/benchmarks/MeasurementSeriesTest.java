@@ -58,6 +58,6 @@ class MeasurementSeriesTest {
         IntervalMeasurements sum = new IntervalMeasurements(1, 1, 0, 0, Map.of("a", 1.0), 0, 0, 2)
                 .plus(new IntervalMeasurements(1, 1, 0, 0, Map.of("b", 2.0), 0, 0, 2));
 
-        assertThat(sum.servers()).containsExactlyInAnyOrderEntriesOf(Map.of("a", 1.0, "b", 2.0));
+        assertThat(sum.cpuByServer()).containsExactlyInAnyOrderEntriesOf(Map.of("a", 1.0, "b", 2.0));
     }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine;
 class OtherDriversTest {
 
     @Test
-    void commandsLoadWithoutArgosysOtherModules() throws Exception {
+    void benchmarkCommandsLoadWithoutOtherArgosyModules() throws Exception {
         URL[] path = Stream.of(
                         BenchCommand.class,
                         CommandLine.class,

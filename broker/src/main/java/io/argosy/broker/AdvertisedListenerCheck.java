@@ -32,10 +32,11 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                 checkOwnAddress("admin", "tools", listen.admin(), ReplicaAddresses::admin)));
         config.replicas().forEach((id, told) -> {
             if (id != config.replica()) {
-                all.add(other("replica " + id, config.peerAddressOverrides().getOrDefault(id, told.peer())));
+                all.add(checkAddressResolves(
+                        "replica " + id, config.peerAddressOverrides().getOrDefault(id, told.peer())));
             }
         });
-        config.nameServers().forEach(address -> all.add(other("name server", address)));
+        config.nameServers().forEach(address -> all.add(checkAddressResolves("name server", address)));
         return all;
     }
 
@@ -109,7 +110,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
                         name);
     }
 
-    private SystemCheckResult other(String check, HostPort address) {
+    private SystemCheckResult checkAddressResolves(String check, HostPort address) {
         return SystemCheckResult.ok(check, address.toString(), "a host name that can be resolved")
                 .problemIf(
                         resolve(address).isEmpty(),

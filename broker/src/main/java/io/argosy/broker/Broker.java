@@ -52,7 +52,7 @@ public final class Broker implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Broker.class);
 
-    private static final String FENCE_CHECK = "backup";
+    private static final String BACKUP_FENCE_CHECK_NAME = "backup";
 
     /** How long a caller waits for a task that it has handed to one of the broker's background threads. */
     private static final Duration TASK_TIMEOUT = Duration.ofMinutes(2);
@@ -61,7 +61,7 @@ public final class Broker implements AutoCloseable {
     private final ReplicaWiring replica;
     private final RaftServer raft;
     private final LeaderWiring leader;
-    private final BrokerListenerWiring ports;
+    private final BrokerListenerWiring listenerWiring;
     private final MaintenanceScheduler maintenance;
     private final Optional<MembershipAgent> membership;
     private final HostPort clientAddress;
@@ -112,17 +112,19 @@ public final class Broker implements AutoCloseable {
         BrokerConfig config = context.config;
         replica = new ReplicaWiring(context, disk, lifecycle);
         leader = replica.createLeaderWiring(lifecycle);
-        ports = new BrokerListenerWiring(replica, leader, lifecycle);
-        raft = replica.run(ports.clientServer.relayServices(), lifecycle);
+        listenerWiring = new BrokerListenerWiring(replica, leader, lifecycle);
+        raft = replica.run(listenerWiring.clientServer.relayServices(), lifecycle);
         TransactionCheckProgress transactionChecks = leader.startSchedulers(
-                ports.clientServer.statusChecks()::setSource, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
+                listenerWiring.clientServer.transactionCheckDispatcher()::setCheckSource,
+                ProducerRpcMethods::encodeTransactionCheck,
+                lifecycle);
         registerMetrics(replica, leader);
-        RegistrationWiring registration = new RegistrationWiring(replica, leader, ports, lifecycle);
-        AdminListener admin = ports.openAdminPort(
+        RegistrationWiring registration = new RegistrationWiring(replica, leader, listenerWiring, lifecycle);
+        AdminListener admin = listenerWiring.openAdminPort(
                 transactionChecks, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
-        maintenance = startMaintenance(replica, leader, ports, admin, lifecycle);
+        maintenance = startMaintenance(replica, leader, listenerWiring, admin, lifecycle);
         registration.start();
-        ports.openClientPort(lifecycle);
+        listenerWiring.openClientPort(lifecycle);
         membership = config.hosts()
                 .map(hosts -> lifecycle.add(
                         "membership agent",
@@ -133,10 +135,10 @@ public final class Broker implements AutoCloseable {
                                 context.prover,
                                 context.clock)));
         membership.ifPresent(MembershipAgent::start);
-        replica.readiness.addCheck(FENCE_CHECK, leader.proposer().fence()::problem);
-        registerReadiness(replica, ports, registration.registrar, membership, lifecycle);
+        replica.readiness.addCheck(BACKUP_FENCE_CHECK_NAME, leader.proposer().fence()::closedReason);
+        registerReadiness(replica, listenerWiring, registration.registrar, membership, lifecycle);
 
-        clientAddress = config.listen().client().withPort(ports.clientServer.port());
+        clientAddress = config.listen().client().withPort(listenerWiring.clientServer.port());
         opsAddress = config.listen().ops().withPort(replica.opsServer.port());
         log.info(
                 "started group={} replica={} client={} peer={} admin={} ops={} data={}",
@@ -160,16 +162,16 @@ public final class Broker implements AutoCloseable {
         TopicTable topics = state.topics();
         StoredMessageCounters published = state.publishApplier().stored();
         StoredMessageCounters compact = state.compact().stored();
-        metrics.total(
+        metrics.registerCounter(
                 "argosy.publish", "Messages stored by this replica", () -> published.messages() + compact.messages());
-        metrics.total(
+        metrics.registerCounter(
                 "argosy.publish.bytes",
                 "Bytes of the log entries that hold the stored messages",
                 () -> published.bytes() + compact.bytes());
-        replica.serverMetrics.beforeScrape(metrics.groups(new ConsumerGroupMetrics.Sources(
-                state.progress(),
+        replica.serverMetrics.beforeScrape(metrics.registerConsumerGroups(new ConsumerGroupMetrics.Sources(
+                state.consumerGroups(),
                 id -> topics.topic(id).map(TopicView::name).orElse("deleted"),
-                state.queues()::millisAt,
+                state.queues()::storeTimeMillisAt,
                 leader.deletionMonitor()::losses,
                 group -> topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group)
                         .map(deadLetters -> IntStream.range(0, deadLetters.queueCount())
@@ -181,17 +183,17 @@ public final class Broker implements AutoCloseable {
                 (group, topicId) ->
                         leader.consumeService().backoff(group, topicId).isPresent(),
                 replica.context.clock)));
-        replica.serverMetrics.beforeScrape(metrics.registerUnread(
+        replica.serverMetrics.beforeScrape(metrics.registerUnreadMessages(
                 new UnreadMessageMetrics.Sources(topics, leader.deletionMonitor(), leader::topicsAtRisk)));
         replica.serverMetrics.beforeScrape(metrics.registerLogSpace(leader.space(), topics));
-        metrics.total(
+        metrics.registerCounter(
                 "argosy.log.throttled",
                 "Responses to sends that were delayed so that a trim can free space in time",
                 leader.gate().throttle()::delayedCount);
         BackupMetrics.register(metrics, leader.archiver(), state.backup());
-        metrics.registerPending(
+        metrics.registerPendingMessages(
                 state.pending(), () -> leader.leadership().view().isLeader(), replica.context.clock);
-        metrics.gauge(
+        metrics.registerGauge(
                 "argosy.topics.full",
                 "Topics that reject sends because they must keep their unread messages",
                 () -> leader.gate().fullTopics().size());
@@ -209,7 +211,7 @@ public final class Broker implements AutoCloseable {
         Runnable sampleLag = replica.metrics.registerRaft(replica.node::status, others);
         Runnable checks = () -> {
             sampleLag.run();
-            replica.clientLimits.enforce();
+            replica.clientLimits.closeExcessConnections();
             context.clientTls.reload();
             context.credentials.reload();
             leader.runChecks(admin::fetchFeatureLevel);
@@ -233,18 +235,20 @@ public final class Broker implements AutoCloseable {
         ReadinessChecks readiness = replica.readiness;
         ReplicaReadiness ready = new ReplicaReadiness(
                 replica.node::status,
-                id -> isMember(replica.otherGroups, id),
-                replica.transport::peerRejection,
+                id -> isMember(replica.otherGroupRoutes, id),
+                replica.transport::peerRejectionReason,
                 ports.catchUpTracker);
         readiness.addCheck("cluster", ports::removalNotice);
         readiness.addCheck(
                 "replica",
-                () -> membership.map(agent -> agent.problem(ready::problem)).orElseGet(ready::problem));
-        readiness.addCheck("peers", replica.transport::duplicateRejection);
-        readiness.addCheck("name servers", registrar::rejectionAtStart);
-        readiness.addInfo("name servers", registrar::rejection);
-        readiness.addInfo("disk", ready::diskFullWarning);
-        readiness.addInfo("other broker groups", ports.startupGate::problem);
+                () -> membership
+                        .map(agent -> agent.notReadyReason(ready::notReadyReason))
+                        .orElseGet(ready::notReadyReason));
+        readiness.addCheck("peers", replica.transport::duplicateProcessRejectionReason);
+        readiness.addCheck("name servers", registrar::startupRejectionReason);
+        readiness.addInfoCheck("name servers", registrar::rejectionReason);
+        readiness.addInfoCheck("disk", ready::diskFullWarning);
+        readiness.addInfoCheck("other broker groups", ports.startupGate::stillClosedWarning);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
         readiness.markStarted();
     }
@@ -283,7 +287,7 @@ public final class Broker implements AutoCloseable {
      * entries that this replica has applied.
      */
     public boolean isRemoved() {
-        return ports.removalNotice().isPresent();
+        return listenerWiring.removalNotice().isPresent();
     }
 
     /** Returns the replicated state of the broker group's backup, as far as this replica has applied it. */
@@ -298,7 +302,7 @@ public final class Broker implements AutoCloseable {
                 config.group(),
                 config.replica(),
                 // A fenced cluster must finish starting, so that an operator can cancel the hand-over.
-                replica.readiness.problems().keySet().stream().allMatch(FENCE_CHECK::equals),
+                replica.readiness.problems().keySet().stream().allMatch(BACKUP_FENCE_CHECK_NAME::equals),
                 replica.node.status().isLeader(),
                 replica.state.features().current());
     }
@@ -332,7 +336,7 @@ public final class Broker implements AutoCloseable {
      * @return whether all work that is due at the given time is done; if not, call this method again
      */
     public boolean runDueTasks(Instant time) {
-        return leader.deliverDue(time) && await(maintenance.deleteExpired(time));
+        return leader.deliverDueMessages(time) && await(maintenance.deleteExpired(time));
     }
 
     private static <T> T await(CompletableFuture<T> done) {
@@ -347,7 +351,7 @@ public final class Broker implements AutoCloseable {
     public void kill() {
         log.info("killed replica={}", replica.context.self);
         raft.kill();
-        ports.clientServer.close();
+        listenerWiring.clientServer.close();
         close();
     }
 

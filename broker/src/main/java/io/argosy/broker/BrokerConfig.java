@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
  *     topic routes from brokers
  * @param tls the TLS settings for clients and other servers
  * @param connectionsPerAddress the maximum number of client connections per IP address; 0 for unlimited
- * @param remotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
+ * @param acceptsRemotingClients whether the client port also accepts remoting, RocketMQ's older TCP protocol
  * @param openTo which clients may connect while access control is not enforced
  * @param raft the timing, limits and log storage of Raft
  * @param topics the defaults for new topics
@@ -59,7 +59,7 @@ public record BrokerConfig(
         List<HostPort> nameServers,
         ServerTlsConfig tls,
         int connectionsPerAddress,
-        boolean remotingClients,
+        boolean acceptsRemotingClients,
         OpenTo openTo,
         Raft raft,
         TopicDefaults topics,
@@ -95,9 +95,9 @@ public record BrokerConfig(
      * The broker's configurable memory limits.
      *
      * @param stateBytes the native memory for RocksDB's block cache and write buffers; default 64 MiB
-     * @param heldCallsBytes the memory for client requests that are buffered while no leader is known; default 32 MiB
+     * @param bufferedRequestBytes the memory for client requests that are buffered while no leader is known; default 32 MiB
      */
-    public record Memory(long stateBytes, long heldCallsBytes) {
+    public record Memory(long stateBytes, long bufferedRequestBytes) {
         public static final Memory DEFAULT = new Memory(64L << 20, 32L << 20);
     }
 
@@ -187,7 +187,7 @@ public record BrokerConfig(
                 nameServers,
                 newTls,
                 connectionsPerAddress,
-                remotingClients,
+                acceptsRemotingClients,
                 openTo,
                 newRaft,
                 topics,

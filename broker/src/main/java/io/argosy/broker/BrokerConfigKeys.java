@@ -147,7 +147,7 @@ final class BrokerConfigKeys {
     static final ConfigKey<Long> WINDOW_BYTES = ConfigKey.of(
             "raft.windowBytes",
             ConfigValueType.bytes(64 * KIB, GIB),
-            (long) LIMITS.windowBytes(),
+            (long) LIMITS.inflightBytesMax(),
             "Maximum unacknowledged bytes in flight to one follower. A small value limits throughput on a"
                     + " fast network");
     static final ConfigKey<Long> UNCOMMITTED_BYTES = ConfigKey.of(
@@ -235,10 +235,10 @@ final class BrokerConfigKeys {
             ConfigValueType.bytes(8 * MIB, 64 * GIB),
             BrokerConfig.Memory.DEFAULT.stateBytes(),
             "Native memory for the state store: block cache and write buffers");
-    static final ConfigKey<Long> MEMORY_HELD_CALLS = ConfigKey.of(
+    static final ConfigKey<Long> MEMORY_BUFFERED_REQUESTS = ConfigKey.of(
                     "memory.pendingRequestBytes",
                     ConfigValueType.bytes(MIB, 4 * GIB),
-                    BrokerConfig.Memory.DEFAULT.heldCallsBytes(),
+                    BrokerConfig.Memory.DEFAULT.bufferedRequestBytes(),
                     "Memory for requests that wait while there is no leader. Above it, requests are rejected with"
                             + " a retryable error")
             .withFormerName("memory.heldCallsBytes");
@@ -266,7 +266,7 @@ final class BrokerConfigKeys {
             ServerConfigKeys.CLIENT_TLS_CERTIFICATE,
             ServerConfigKeys.CLIENT_TLS_KEY,
             ServerConfigKeys.CLIENT_TLS,
-            ServerConfigKeys.CLIENT_TLS_USERS,
+            ServerConfigKeys.CLIENT_TLS_USER_CA,
             CLIENT_CONNECTIONS_PER_ADDRESS,
             ServerConfigKeys.CLIENT_REMOTING,
             CLIENT_OPEN_TO,
@@ -275,7 +275,7 @@ final class BrokerConfigKeys {
             ServerConfigKeys.PEER_TLS,
             ServerConfigKeys.PEER_TLS_CERTIFICATE,
             ServerConfigKeys.PEER_TLS_KEY,
-            ServerConfigKeys.PEER_TLS_AUTHORITY,
+            ServerConfigKeys.PEER_TLS_CA,
             ADMIN_HOST,
             ADMIN_PORT,
             ServerConfigKeys.OPS_HOST,
@@ -300,7 +300,7 @@ final class BrokerConfigKeys {
             TOPIC_RETENTION,
             GROUP_EXPIRY,
             MEMORY_STATE,
-            MEMORY_HELD_CALLS,
+            MEMORY_BUFFERED_REQUESTS,
             BackupConfigKeys.URL,
             BackupConfigKeys.KEY_FILE,
             BackupConfigKeys.INTERVAL,
@@ -342,7 +342,7 @@ final class BrokerConfigKeys {
                         hosts.map(list -> list.replicas(list.ownSlot())).orElseGet(() -> replicas(c)),
                         hosts,
                         c.get(PEER_ADDRESS_OVERRIDES),
-                        HostKeys.listen(c, hosts),
+                        HostKeys.listenAddresses(c, hosts),
                         c.get(DATA_DIR),
                         c.get(ServerConfigKeys.SECRET_FILE),
                         c.get(NAMESRV),
@@ -350,10 +350,10 @@ final class BrokerConfigKeys {
                         c.get(CLIENT_CONNECTIONS_PER_ADDRESS),
                         c.get(ServerConfigKeys.CLIENT_REMOTING),
                         c.get(CLIENT_OPEN_TO),
-                        new BrokerConfig.Raft(timing, limits(c), storage(c)),
+                        new BrokerConfig.Raft(timing, replicationLimits(c), storageConfig(c)),
                         new TopicDefaults(
                                 new AutoCreate(c.get(TOPIC_AUTO_CREATE), c.get(TOPIC_QUEUES)), c.get(TOPIC_RETENTION)),
-                        new BrokerConfig.Memory(c.get(MEMORY_STATE), c.get(MEMORY_HELD_CALLS)),
+                        new BrokerConfig.Memory(c.get(MEMORY_STATE), c.get(MEMORY_BUFFERED_REQUESTS)),
                         c.get(REGISTRATION_HEARTBEAT),
                         c.get(GROUP_EXPIRY),
                         BackupConfigKeys.configOf(c)));
@@ -436,7 +436,7 @@ final class BrokerConfigKeys {
         return replicas;
     }
 
-    private static RaftConfig.ReplicationLimits limits(ResolvedConfig config) {
+    private static RaftConfig.ReplicationLimits replicationLimits(ResolvedConfig config) {
         return new RaftConfig.ReplicationLimits(
                 Math.toIntExact(config.get(BATCH_BYTES)),
                 Math.toIntExact(config.get(WINDOW_BYTES)),
@@ -446,7 +446,7 @@ final class BrokerConfigKeys {
                 config.get(CATCHUP_RATE));
     }
 
-    private static RaftConfig.StorageConfig storage(ResolvedConfig config) {
+    private static RaftConfig.StorageConfig storageConfig(ResolvedConfig config) {
         return new RaftConfig.StorageConfig(
                 config.get(FLUSH),
                 segmentBytes(config.get(SEGMENT_SIZE), config.get(MAX_BYTES)),

@@ -80,13 +80,13 @@ final class BrokerContext {
             return;
         }
         log.error("the replica cannot continue replica={}", self, cause);
-        fatalErrors.failed(FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
+        fatalErrors.onFatalError(FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
     }
 
     private static PeerCredentials credentials(BrokerConfig config, ClusterSecret secret, SecureRandom random) {
         try {
             return PeerCredentials.of(
-                    secret, config.tls().peerFiles(), config.tls().peers(), random);
+                    secret, config.tls().peerFiles(), config.tls().peerTlsUse(), random);
         } catch (IOException | GeneralSecurityException e) {
             throw ServerStartException.badFile("certificate, key and CA for other servers", e);
         }

@@ -1,6 +1,6 @@
 package io.argosy.broker;
 
-import static io.argosy.broker.leader.retention.LogCapacity.freeSpace;
+import static io.argosy.broker.leader.retention.LogCapacity.fromFreeDiskSpace;
 
 import io.argosy.broker.hosts.HostList;
 import io.argosy.broker.hosts.ReplicaIdFile;
@@ -52,7 +52,7 @@ final class BrokerDataDirectory {
         BrokerConfig config = context.config;
         this.disk = disk;
         restoreInfo = finishedRestore(config, disk);
-        logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataDir()));
+        logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), fromFreeDiskSpace(disk, config.dataDir()));
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
         lifecycle.onStop("store", storeHolder);
@@ -63,7 +63,7 @@ final class BrokerDataDirectory {
                             context.self.value(),
                             FatalErrorHandler.EXIT_STATE_CORRUPT,
                             "its state store files are corrupt; the next start moves them aside and rebuilds the state");
-                    context.fatalErrors.failed(FatalErrorHandler.EXIT_STATE_CORRUPT, e);
+                    context.fatalErrors.onFatalError(FatalErrorHandler.EXIT_STATE_CORRUPT, e);
                 }));
         lifecycle.onStop("state", state);
     }

@@ -17,10 +17,10 @@ import java.util.Optional;
 /**
  * Checks whether a machine and a configuration are suitable for running a broker. It changes nothing.
  *
- * @param root the directory that contains {@code proc} and {@code sys}
+ * @param fileSystemRoot the directory that contains {@code proc} and {@code sys}
  * @param environment the environment variables that the broker would have
  */
-public record BrokerDoctor(Path root, Map<String, String> environment) {
+public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment) {
 
     /** The file system root of the local machine. */
     public static final Path ROOT = Path.of("/");
@@ -32,7 +32,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
     private static final List<String> BROKER_COMMANDS =
             List.of("io.argosy.cli.ArgosyMain broker", BrokerMain.class.getName());
 
-    private static final String CONFIGURATION = "configuration";
+    private static final String CONFIGURATION_CHECK_NAME = "configuration";
     private static final String VALID_CONFIG_TEXT = "a valid broker configuration";
 
     /**
@@ -41,8 +41,8 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
      */
     public List<SystemCheckResult> runAllChecks(Optional<Path> configFile) {
         LinuxSystemInfo machine = configFile
-                .map(file -> LinuxSystemInfo.at(root).ofServer(BROKER_COMMANDS, file))
-                .orElse(LinuxSystemInfo.at(root));
+                .map(file -> LinuxSystemInfo.withRoot(fileSystemRoot).ofServer(BROKER_COMMANDS, file))
+                .orElse(LinuxSystemInfo.withRoot(fileSystemRoot));
         List<SystemCheckResult> findings = new ArrayList<>(runSystemChecks(machine));
         BrokerConfig config;
         try {
@@ -50,25 +50,27 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
         } catch (ConfigException e) {
             findings.add(configFile
                     .map(
-                            file -> SystemCheckResult.ok(CONFIGURATION, file.toString(), VALID_CONFIG_TEXT)
+                            file -> SystemCheckResult.ok(CONFIGURATION_CHECK_NAME, file.toString(), VALID_CONFIG_TEXT)
                                     .problemIf(
                                             true,
                                             String.join("; ", e.problems()),
                                             "correct the configuration; the disk, addresses and certificates are then checked too"))
                     .orElse(SystemCheckResult.unknown(
-                            CONFIGURATION, "none: --config adds disk, addresses and keys", VALID_CONFIG_TEXT)));
+                            CONFIGURATION_CHECK_NAME,
+                            "none: --config adds disk, addresses and keys",
+                            VALID_CONFIG_TEXT)));
             return findings;
         }
         DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();
         findings.addAll(List.of(
                 disk.checkFileSystem(),
-                disk.checkScheduler(),
+                disk.checkIoScheduler(),
                 disk.checkFreeSpace(storage.maxBytes(), storage.segmentBytes()),
-                root.equals(ROOT)
+                fileSystemRoot.equals(ROOT)
                         ? disk.checkFsyncLatency(
                                 config.raft().timing().electionMin().dividedBy(2), System::nanoTime)
-                        : SystemCheckResult.unknown(DiskChecks.FSYNC, "not measured with --root", "")));
+                        : SystemCheckResult.unknown(DiskChecks.FSYNC_CHECK_NAME, "not measured with --root", "")));
         findings.addAll(new AdvertisedListenerCheck(config, HostPort::resolve).runAll());
         findings.addAll(new CredentialFileChecks(config, environment, InstantSource.system()).runAll());
         return findings;
@@ -79,7 +81,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
      * lookup. Returns one line per problem found.
      */
     List<String> quickCheck(BrokerConfig config) {
-        LinuxSystemInfo machine = LinuxSystemInfo.at(root);
+        LinuxSystemInfo machine = LinuxSystemInfo.withRoot(fileSystemRoot);
         DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();
         List<SystemCheckResult> findings = new ArrayList<>(runSystemChecks(machine));
@@ -87,7 +89,7 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
                 List.of(disk.checkFileSystem(), disk.checkFreeSpace(storage.maxBytes(), storage.segmentBytes())));
         return findings.stream()
                 .filter(SystemCheckResult::isProblem)
-                .map(SystemCheckResult::line)
+                .map(SystemCheckResult::formatLine)
                 .toList();
     }
 

@@ -74,7 +74,7 @@ final class BrokerListenerWiring {
     final BrokerGroupConnections otherGroups;
     final ClusterSettingsSync clusterSettingsSync;
     final TopicAndGroupSettingsSync topicAndGroupSync;
-    final ReplicaAddressBook directory;
+    final ReplicaAddressBook addressBook;
 
     private final ReplicaWiring replica;
     private final LeaderWiring leader;
@@ -104,28 +104,31 @@ final class BrokerListenerWiring {
             // groups) one at a time, so its first poll may reach this broker group late. Record its start offsets now,
             // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
             // one broker group.
-            if (!replica.otherGroups.groups().isEmpty()) {
+            if (!replica.otherGroupRoutes.groups().isEmpty()) {
                 leading.consumeService().storeStartOffsets(group, read);
             }
         });
         otherGroups = lifecycle.add(
                 "connections to other broker groups",
-                new BrokerGroupConnections(replica.otherGroups::groups, context.prover));
+                new BrokerGroupConnections(replica.otherGroupRoutes::groups, context.prover));
         topicAndGroupSync = new TopicAndGroupSettingsSync(
-                new SettingsSynchronizer(topics, state.progress()),
+                new SettingsSynchronizer(topics, state.consumerGroups()),
                 () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS_SYNC),
                 () -> state.features().isOn(Feature.RESERVES),
                 leading.proposer(),
                 otherGroups,
                 context.clock);
         startupGate = new SettingsSyncStartupGate(
-                state.settings(), topics, replica.otherGroups::possibleSettingsSources, topicAndGroupSync::isSynced);
+                state.settings(),
+                topics,
+                replica.otherGroupRoutes::possibleSettingsSources,
+                topicAndGroupSync::isSynced);
         replica.authorizer.denyUntil(startupGate::isOpen);
         clusterSettingsSync = new ClusterSettingsSync(leading, otherGroups, startupGate, context.clock);
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);
         state.machine().onRoleChange(leaderChanges::onRoleChange);
-        directory = new ReplicaAddressBook(
+        addressBook = new ReplicaAddressBook(
                 config, context.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
         BrokerServices services = services(lifecycle);
         List<ClientProtocol> protocols = new ArrayList<>();
@@ -139,10 +142,12 @@ final class BrokerListenerWiring {
                 config.listen().client().resolve(),
                 context.clientTls,
                 metrics.metered(LeaderMethodTable.withQuotas(services)),
-                RelayLimits.DEFAULT.withHeldBytesMax(config.memory().heldCallsBytes()),
+                RelayLimits.DEFAULT.withWaitingCallBytesMax(config.memory().bufferedRequestBytes()),
                 catchUpTracker,
-                () -> othersMayLead(replica.node.status()),
-                config.remotingClients() ? Optional.of(remotingDependencies(services, lifecycle)) : Optional.empty(),
+                () -> otherVotersFormMajority(replica.node.status()),
+                config.acceptsRemotingClients()
+                        ? Optional.of(remotingDependencies(services, lifecycle))
+                        : Optional.empty(),
                 protocols);
         clientServer = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(
@@ -176,13 +181,13 @@ final class BrokerListenerWiring {
                 state.features(),
                 replica.metrics,
                 leader.leadership(),
-                new ClusterRoutes(ownRoutes, replica.otherGroups),
+                new ClusterRoutes(ownRoutes, replica.otherGroupRoutes),
                 leader.clients(),
                 replica.authorizer,
                 replica.namespaces,
                 replica.quotas,
-                group -> settingsOf(state.progress().settings(group)),
-                directory::peer,
+                group -> settingsOf(state.consumerGroups().settings(group)),
+                addressBook::peerAddress,
                 replica.context.prover,
                 replica.clientLimits,
                 replica.timers,
@@ -199,9 +204,9 @@ final class BrokerListenerWiring {
                         messages,
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.messageLog, state.topics(), state.saved()),
+                        new QueueReader(replica.messageLog, state.topics(), state.savedMessages()),
                         new DeliveredMessageEncoder(config.group()),
-                        replica.clientLimits.responses(),
+                        replica.clientLimits.responseBudget(),
                         replica.quotas,
                         replica.context.nanoClock));
         QueueBoundsLookup queueBounds = (name, queueId) -> state.topics()
@@ -219,7 +224,7 @@ final class BrokerListenerWiring {
                         leader.pendingMessages(),
                         state.topics(),
                         replica.namespaces,
-                        finder.thread(),
+                        finder.lookupExecutor(),
                         replica.context.clock,
                         replica.context.nanoClock,
                         TransactionCheckScheduler.FIRST_CHECK_MILLIS,
@@ -237,11 +242,11 @@ final class BrokerListenerWiring {
     /**
      * Opens the admin port for operators and the other replicas.
      *
-     * @param askedTransactions reports how often the broker has asked a producer for the outcome of each open
+     * @param checkProgress reports how often the broker has asked a producer for the outcome of each open
      *     transaction
      */
     AdminListener openAdminPort(
-            TransactionCheckProgress askedTransactions,
+            TransactionCheckProgress checkProgress,
             RegistrationWiring registration,
             RaftServer raft,
             ConfigReloader reloading,
@@ -256,11 +261,11 @@ final class BrokerListenerWiring {
                 replica.node,
                 replica.state,
                 leader,
-                response -> describe(
+                response -> addReplicaDetails(
                         registration.registrar,
                         response.setDrainedMillis(raft.remainingDrainTime().toMillis())),
                 replica.stops,
-                askedTransactions,
+                checkProgress,
                 stored,
                 replica.authorizer,
                 replica.creationQuotas(),
@@ -268,17 +273,17 @@ final class BrokerListenerWiring {
                 registration.registrar::whenTopicsRegistered,
                 new AdminDependencies.ProcessControls(
                         time -> {
-                            raft.drain(time);
+                            raft.avoidLeadershipFor(time);
                             registration.registrar.sendFullState();
                         },
                         request -> reloading.reload(request.getMayDelete()),
-                        new ReplicaDiagnostics(replica, reloading.atStart())::collect,
+                        new ReplicaDiagnostics(replica, reloading.startupConfig())::collect,
                         replica.timers));
         try {
             AdminListener listener = new AdminListener(
                     config.listen().admin().resolve(),
                     dependencies,
-                    directory::admin,
+                    addressBook::adminAddress,
                     new PeerAuthenticator(context.credentials, context.random, context.nanoClock),
                     context.prover,
                     context.clock);
@@ -293,7 +298,7 @@ final class BrokerListenerWiring {
      * Adds this replica's name server registration, clients, peers and disk status to a {@code DescribeReplica}
      * response.
      */
-    private void describe(NameServerRegistrar registrar, DescribeReplicaResponse.Builder response) {
+    private void addReplicaDetails(NameServerRegistrar registrar, DescribeReplicaResponse.Builder response) {
         BrokerContext context = replica.context;
         registrar
                 .nameServers()
@@ -302,23 +307,23 @@ final class BrokerListenerWiring {
                         .setState(server.status().name())
                         .setDetail(server.detail())
                         .setEncryption(server.encryption())));
-        replica.transport.duplicateRejection().ifPresent(response::setKeptOut);
+        replica.transport.duplicateProcessRejectionReason().ifPresent(response::setKeptOut);
         replica.directory.restoreInfo.ifPresent(response::setRestore);
         boolean openToAll = replica.authorizer.ignoresAccessKeys()
                 && !config.listen().client().resolve().getAddress().isLoopbackAddress();
         response.setRecentLeaderChanges(leaderChanges.recentCount())
-                .addAllCopies(replica.transport.recentDuplicates())
+                .addAllCopies(replica.transport.recentDuplicateProcesses())
                 .setClockAheadMillis(context.clock.skew().aheadMillis())
-                .setClocksCompared(context.clock.skew().replicas())
+                .setClocksCompared(context.clock.skew().comparedReplicaCount())
                 .setOpenToAll(openToAll)
                 .setEncryption(context.clientTls.describe(context.clock.instant()).toBuilder()
                         .setUsersLocked(!replica.authorizer.table().canVerifySignatures()))
-                .setChecksUsers(!replica.authorizer.table().isOff())
-                .addAllManagedByAll(replica.authorizer.managedByAll())
+                .setChecksUsers(!replica.authorizer.table().isAccessControlOff())
+                .addAllManagedByAll(replica.authorizer.resourcesManagedByAllUsers())
                 .addAllOlderSecrets(replica.authorizer.oldSecretsInUse())
                 .addAllPassedProducers(clientServer
-                        .drainedProducers()
-                        .producersSince(replica.state.topics().lifecycle().propagatedMillis()))
+                        .forwardedProducers()
+                        .producersSince(replica.state.topics().lifecycle().routePropagationEndMillis()))
                 .setRemotingProducers(clientServer.remotingProducers())
                 .addAllGauges(replica.metrics.alertGauges())
                 .setBackup(leader.archiver().status())
@@ -353,7 +358,7 @@ final class BrokerListenerWiring {
      * otherwise returns empty.
      */
     Optional<String> removalNotice() {
-        return replica.state.topics().stage() == BrokerGroupStage.GONE
+        return replica.state.topics().brokerGroupStage() == BrokerGroupStage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
                 : Optional.empty();
     }
@@ -365,8 +370,8 @@ final class BrokerListenerWiring {
      */
     private List<RouteSource.Replica> replicas() {
         RaftStatus status = replica.node.status();
-        Optional<Set<Integer>> remoting = replica.otherGroups.remotingReplicas();
-        return directory.advertisedAddresses(status).stream()
+        Optional<Set<Integer>> remoting = replica.otherGroupRoutes.remotingReplicas();
+        return addressBook.advertisedAddresses(status).stream()
                 .map(address -> {
                     ReplicaId id = new ReplicaId(address.getReplicaId());
                     boolean connected = id.equals(status.self())
@@ -382,10 +387,10 @@ final class BrokerListenerWiring {
                             client.port(),
                             new HostPort(address.getAdminHost(), address.getAdminPort()).toString(),
                             connected,
-                            replica.otherGroups.process(id.value()),
+                            replica.otherGroupRoutes.incarnationOf(id.value()),
                             remoting.map(known -> known.contains(id.value()))
                                     .orElseGet(() -> isInRemotingRoutes(id, status)),
-                            replica.otherGroups.usesLegacyAutoCreate(id.value()));
+                            replica.otherGroupRoutes.usesLegacyAutoCreate(id.value()));
                 })
                 .toList();
     }
@@ -397,7 +402,8 @@ final class BrokerListenerWiring {
     private boolean isInRemotingRoutes() {
         boolean drained =
                 raftServer.isDone() && !raftServer.join().remainingDrainTime().isZero();
-        return config.remotingClients() && (!drained || replica.node.status().isLeader());
+        return config.acceptsRemotingClients()
+                && (!drained || replica.node.status().isLeader());
     }
 
     /** Decides the same for any replica, without a name server. A drained follower reports a slow disk to the leader. */
@@ -412,7 +418,7 @@ final class BrokerListenerWiring {
      * set its own {@code advertisedClientAddress}, so the address can differ from the one configured here.
      */
     private Optional<HostPort> registeredAddress(ReplicaId id, RaftStatus status) {
-        return replica.otherGroups.ownRoute().stream()
+        return replica.otherGroupRoutes.ownRoute().stream()
                 .filter(group -> group.groupUuid().equals(status.groupUuid()) && !id.equals(status.self()))
                 .flatMap(group -> group.replicas().stream())
                 .filter(registered -> registered.id() == id.value() && registered.connected())
@@ -429,7 +435,7 @@ final class BrokerListenerWiring {
                 && status.commitIndex() - peer.appliedIndex() > StartupCatchUpTracker.FOLLOWER_LAG_MAX;
     }
 
-    private static boolean othersMayLead(RaftStatus status) {
+    private static boolean otherVotersFormMajority(RaftStatus status) {
         int voters = status.membership().map(members -> members.voters().size()).orElse(1);
         return voters - 1 > voters / 2;
     }
@@ -439,8 +445,8 @@ final class BrokerListenerWiring {
      */
     static ClientSettingsPolicy settingsOf(ConsumerGroupSettings group) {
         ClientSettingsPolicy all = ClientSettingsPolicy.DEFAULT;
-        return group.attempts().isEmpty() && group.delays().isEmpty()
+        return group.attempts().isEmpty() && group.retryDelays().isEmpty()
                 ? all
-                : all.withRedelivery(group.effectiveAttempts(), group.effectiveDelays());
+                : all.withRedelivery(group.effectiveAttempts(), group.effectiveRetryDelays());
     }
 }

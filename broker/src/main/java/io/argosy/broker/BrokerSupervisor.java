@@ -65,7 +65,7 @@ final class BrokerSupervisor implements AutoCloseable {
         } catch (RuntimeException | Error e) {
             log.error("the broker cannot restart with its new replica ID", e);
             ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;
-            fatalErrors.failed(code.value(), e);
+            fatalErrors.onFatalError(code.value(), e);
         }
     }
 

@@ -43,7 +43,8 @@ public final class ClusterReadiness {
      * @param featureLevelMin the feature level that every replica must have reached; pass 0 if the cluster runs or once
      *     ran an earlier release
      */
-    public static Optional<String> problem(List<ReplicaState> replicas, HostPort nameServer, int featureLevelMin) {
+    public static Optional<String> notReadyReason(
+            List<ReplicaState> replicas, HostPort nameServer, int featureLevelMin) {
         if (replicas.isEmpty()) {
             return Optional.of("no replica is running");
         }
@@ -68,8 +69,8 @@ public final class ClusterReadiness {
     }
 
     private static Optional<String> missingRoute(List<ReplicaState> leaders, HostPort nameServer) {
-        ManagedChannel channel =
-                PeerEndpoints.channel(nameServer.resolve(), RESPONSE_BYTES_MAX).build();
+        ManagedChannel channel = PeerEndpoints.channelBuilder(nameServer.resolve(), RESPONSE_BYTES_MAX)
+                .build();
         try {
             List<GroupView> routes = ClusterGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -49,7 +49,7 @@ final class ConfigReloader {
     }
 
     /** Returns the configuration with which the process started; empty for an embedded broker. */
-    Optional<ResolvedConfig> atStart() {
+    Optional<ResolvedConfig> startupConfig() {
         return source.map(ConfigSource::startupConfig);
     }
 
@@ -78,8 +78,8 @@ final class ConfigReloader {
             if (loss.isPresent()) {
                 return response.setWouldDelete(loss.get()).build();
             }
-            response.addKeys(
-                    key(BrokerConfigKeys.MAX_BYTES, limit.maxBytes(), maxBytes).setNeedsRestart(!atOnce));
+            response.addKeys(toReloadedKey(BrokerConfigKeys.MAX_BYTES, limit.maxBytes(), maxBytes)
+                    .setNeedsRestart(!atOnce));
             if (atOnce) {
                 log.info("configuration reloaded raft.maxBytes={} before={}", maxBytes, limit.maxBytes());
                 raft.setLogSizeLimit(maxBytes);
@@ -106,9 +106,9 @@ final class ConfigReloader {
      */
     private Optional<String> dataLossWarning(long maxBytes) {
         RaftStatus status = raft.status();
-        long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareBytes());
+        long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareSegmentBytes());
         long kept = (long) (RetentionConfig.TRIM_RATIO * room);
-        return status.logBytes() >= kept && room < limit.logBytesMax(status.logBytes(), status.spareBytes())
+        return status.logBytes() >= kept && room < limit.logBytesMax(status.logBytes(), status.spareSegmentBytes())
                 ? Optional.of("the log has " + status.logBytes() + " bytes and would keep less than " + kept
                         + " with raft.maxBytes "
                         + BrokerConfigKeys.MAX_BYTES.type().write(maxBytes)
@@ -120,10 +120,10 @@ final class ConfigReloader {
             ConfigKey<T> key, ResolvedConfig before, ResolvedConfig now) {
         return before.get(key).equals(now.get(key))
                 ? Optional.empty()
-                : Optional.of(key(key, before.get(key), now.get(key)).setNeedsRestart(true));
+                : Optional.of(toReloadedKey(key, before.get(key), now.get(key)).setNeedsRestart(true));
     }
 
-    private static <T> ReloadedKey.Builder key(ConfigKey<T> key, T before, T now) {
+    private static <T> ReloadedKey.Builder toReloadedKey(ConfigKey<T> key, T before, T now) {
         return ReloadedKey.newBuilder()
                 .setName(key.name())
                 .setBefore(key.type().write(before))

@@ -26,20 +26,24 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
     List<SystemCheckResult> runAll() {
         ServerTlsConfig tls = config.tls();
         List<SystemCheckResult> all = new ArrayList<>(List.of(
-                secret(),
-                checkCertificate("client", tls.files(), new ServerTlsConfig(tls.files(), tls.peers())),
+                checkSecretFile(),
+                checkCertificate("client", tls.files(), new ServerTlsConfig(tls.files(), tls.peerTlsUse())),
                 checkCertificate(
                         "peer",
                         tls.peerFiles().map(PeerFiles::certificate),
                         new ServerTlsConfig(
-                                Optional.empty(), Optional.empty(), tls.clients(), tls.peers(), tls.peerFiles()))));
+                                Optional.empty(),
+                                Optional.empty(),
+                                tls.clientTlsUse(),
+                                tls.peerTlsUse(),
+                                tls.peerFiles()))));
         if (all.stream().noneMatch(SystemCheckResult::isProblem)) {
             startupLoadFailure().ifPresent(all::add);
         }
         return all;
     }
 
-    private SystemCheckResult secret() {
+    private SystemCheckResult checkSecretFile() {
         SystemCheckResult fine = SystemCheckResult.ok(
                 "cluster secret", config.secretFile().toString(), "random, and not readable by other users");
         try {

@@ -173,7 +173,7 @@ final class HostKeys {
      * Returns the addresses on which this broker listens. If its entry in the configured host list has the form
      * {@code host:port}, the default ports are that port and the next three.
      */
-    static BrokerConfig.Listen listen(ResolvedConfig config, Optional<HostList> hosts) {
+    static BrokerConfig.Listen listenAddresses(ResolvedConfig config, Optional<HostList> hosts) {
         OptionalInt own = hosts.map(
                         list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
                 .orElse(OptionalInt.empty());

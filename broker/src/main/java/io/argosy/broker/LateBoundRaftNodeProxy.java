@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class LateBoundRaftNodeProxy implements RaftNode {
 
-    private final LongConsumer committedAfterNanos;
+    private final LongConsumer commitLatencyRecorder;
     private final LongSupplier nanoClock;
     private volatile @Nullable RaftNode node;
 
-    LateBoundRaftNodeProxy(LongConsumer committedAfterNanos, LongSupplier nanoClock) {
-        this.committedAfterNanos = committedAfterNanos;
+    LateBoundRaftNodeProxy(LongConsumer commitLatencyRecorder, LongSupplier nanoClock) {
+        this.commitLatencyRecorder = commitLatencyRecorder;
         this.nanoClock = nanoClock;
     }
 
@@ -45,7 +45,7 @@ final class LateBoundRaftNodeProxy implements RaftNode {
         long startNanos = nanoClock.getAsLong();
         started.propose(payload, payloadCrc, result -> {
             if (result instanceof ProposeResult.Committed) {
-                committedAfterNanos.accept(nanoClock.getAsLong() - startNanos);
+                commitLatencyRecorder.accept(nanoClock.getAsLong() - startNanos);
             }
             listener.accept(result);
         });
@@ -59,49 +59,49 @@ final class LateBoundRaftNodeProxy implements RaftNode {
 
     @Override
     public RaftStatus status() {
-        return started().status();
+        return requireStartedNode().status();
     }
 
     @Override
     public CompletableFuture<UUID> bootstrap() {
-        return started().bootstrap();
+        return requireStartedNode().bootstrap();
     }
 
     @Override
     public void scrub(long bytesPerSecond) {
-        started().scrub(bytesPerSecond);
+        requireStartedNode().scrub(bytesPerSecond);
     }
 
     @Override
     public ScrubStatus scrubStatus() {
-        return started().scrubStatus();
+        return requireStartedNode().scrubStatus();
     }
 
     @Override
     public AdminOperations operations() {
-        return started().operations();
+        return requireStartedNode().operations();
     }
 
     @Override
     public LogReader log() {
-        return started().log();
+        return requireStartedNode().log();
     }
 
     @Override
     public void setRejectsWrites(boolean rejects) {
-        started().setRejectsWrites(rejects);
+        requireStartedNode().setRejectsWrites(rejects);
     }
 
     @Override
     public void trim(long upToIndex) {
-        started().trim(upToIndex);
+        requireStartedNode().trim(upToIndex);
     }
 
     /** Does nothing, because this proxy does not own the Raft node. The code that started the node closes it. */
     @Override
     public void close() {}
 
-    private RaftNode started() {
+    private RaftNode requireStartedNode() {
         RaftNode started = node;
         if (started == null) {
             throw new IllegalStateException("the replica is starting");

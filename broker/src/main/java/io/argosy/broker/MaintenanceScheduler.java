@@ -24,15 +24,15 @@ import java.util.function.LongSupplier;
 final class MaintenanceScheduler implements AutoCloseable {
 
     static final long FLUSH_BYTES = 256L << 20;
-    static final long FLUSH_NANOS = TimeUnit.MINUTES.toNanos(1);
+    static final long FLUSH_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     /**
      * The interval between attempts to flush the state store while the disk is full. A successful flush shows that
      * space is available again.
      */
-    private static final long FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long CHECK_MILLIS = 500;
-    private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long CHECK_INTERVAL_MILLIS = 500;
+    private static final long RETENTION_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** The delay before log retention is checked again while the Raft log is still deleting old segments. */
     private static final long RETENTION_RECHECK_MILLIS = 20;
 
@@ -74,9 +74,12 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     void start() {
         var unused = thread.scheduleWithFixedDelay(
-                () -> runOrStop(() -> check(nanoClock.getAsLong())), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                () -> runOrStop(() -> runDueMaintenance(nanoClock.getAsLong())),
+                CHECK_INTERVAL_MILLIS,
+                CHECK_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
         unused = sampleThread.scheduleWithFixedDelay(
-                () -> runOrStop(sampleTask), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                () -> runOrStop(sampleTask), CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         machine.onApplied(entries -> {
             if (retention.isCheckDueAfter(entries) && retentionRequested.compareAndSet(false, true)) {
                 schedule(0, () -> {
@@ -112,14 +115,14 @@ final class MaintenanceScheduler implements AutoCloseable {
         }
     }
 
-    private void check(long nowNanos) {
+    private void runDueMaintenance(long nowNanos) {
         if (flushIsDue(nowNanos - lastFlushNanos)) {
             machine.flush();
             lastFlushNanos = nowNanos;
         }
         // Check retention on every tick while log space is short, because a full log rejects sends until a retention
         // check frees space.
-        if (retention.isShortOfSpace() || nowNanos - lastRetentionNanos >= RETENTION_NANOS) {
+        if (retention.isShortOfSpace() || nowNanos - lastRetentionNanos >= RETENTION_CHECK_INTERVAL_NANOS) {
             checkRetention();
         }
     }
@@ -131,10 +134,10 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     private boolean flushIsDue(long sinceLastNanos) {
         if (!machine.hasSpace()) {
-            return sinceLastNanos >= FULL_RETRY_NANOS;
+            return sinceLastNanos >= DISK_FULL_RETRY_NANOS;
         }
         long bytes = machine.unflushedBytes();
-        return bytes >= FLUSH_BYTES || (bytes > 0 && sinceLastNanos >= FLUSH_NANOS);
+        return bytes >= FLUSH_BYTES || (bytes > 0 && sinceLastNanos >= FLUSH_INTERVAL_NANOS);
     }
 
     /** Stops the scheduler, and waits for a running state store flush or retention check to finish. */

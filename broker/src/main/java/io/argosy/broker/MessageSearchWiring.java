@@ -45,26 +45,26 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
                 new MessageSearch.SearchSources(
                         state.topics(),
                         state.queues(),
-                        new QueueReader(replica.messageLog, state.topics(), state.saved()),
+                        new QueueReader(replica.messageLog, state.topics(), state.savedMessages()),
                         state.pending()),
                 context.nanoClock);
         explainer = new MessageHistoryExplainer(
                 messages,
-                state.progress(),
+                state.consumerGroups(),
                 (group, topic) -> leader.clients().filters(group, topic).orElse(Set.of()),
                 leader.consumeService()::isLastAttempt,
                 context.clock);
     }
 
     @Override
-    public MessageSearch.Page find(MessageSearchQuery query) {
-        requireOlderLog();
+    public MessageSearch.Page findMessages(MessageSearchQuery query) {
+        rejectIfBackfillingLog();
         return messages.find(query);
     }
 
     @Override
     public MessageHistory history(String id, String group) {
-        requireOlderLog();
+        rejectIfBackfillingLog();
         return explainer.history(id, group);
     }
 
@@ -72,7 +72,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
      * Rejects a message search if this replica is a follower that is still copying older log entries from a peer. The
      * caller then tries another replica.
      */
-    private void requireOlderLog() {
+    private void rejectIfBackfillingLog() {
         RaftStatus status = node.status();
         if (status.backfilling() && !status.isLeader()) {
             throw new NotCommittedException("older messages are still being copied from another replica");

@@ -25,13 +25,16 @@ final class RegistrationWiring {
     final NameServerRegistrar registrar;
     private final ReplicaWiring replica;
     private final LeaderWiring leader;
-    private final BrokerListenerWiring ports;
+    private final BrokerListenerWiring listenerWiring;
 
     RegistrationWiring(
-            ReplicaWiring replica, LeaderWiring leader, BrokerListenerWiring ports, ComponentLifecycle lifecycle) {
+            ReplicaWiring replica,
+            LeaderWiring leader,
+            BrokerListenerWiring listenerWiring,
+            ComponentLifecycle lifecycle) {
         this.replica = replica;
         this.leader = leader;
-        this.ports = ports;
+        this.listenerWiring = listenerWiring;
         BrokerContext context = replica.context;
         BrokerConfig config = context.config;
         registrar = lifecycle.add(
@@ -43,10 +46,10 @@ final class RegistrationWiring {
                                 config.topics().autoCreate(),
                                 config.nameServers(),
                                 config.registrationHeartbeat()),
-                        () -> ports.directory.advertisedAddresses(replica.node.status()),
+                        () -> listenerWiring.addressBook.advertisedAddresses(replica.node.status()),
                         replica.state.topics(),
-                        replica.namespaces::toProto,
-                        () -> retries(replica.state),
+                        replica.namespaces::namespacesProto,
+                        () -> groupRetryPolicies(replica.state),
                         this::raftState,
                         new GroupNameTenureTracker(config.dataDir(), context.nanoClock, context.clock),
                         context.prover));
@@ -56,13 +59,13 @@ final class RegistrationWiring {
                 registrar::isSecretRejectedBy);
     }
 
-    private static List<GroupRetries> retries(ReplicatedState state) {
+    private static List<GroupRetries> groupRetryPolicies(ReplicatedState state) {
         List<GroupRetries> all = new ArrayList<>();
-        for (String name : state.progress().groups()) {
-            ConsumerGroupSettings settings = state.progress().settings(name);
+        for (String name : state.consumerGroups().groups()) {
+            ConsumerGroupSettings settings = state.consumerGroups().settings(name);
             ClientSettingsPolicy own = BrokerListenerWiring.settingsOf(settings);
             List<String> begun = settings.startsAtTheEnd()
-                    ? state.progress().ackModeTopicIds(name).stream()
+                    ? state.consumerGroups().ackModeTopicIds(name).stream()
                             .flatMap(topicId -> state.topics().topic(topicId).stream())
                             .map(TopicView::name)
                             .toList()
@@ -85,11 +88,11 @@ final class RegistrationWiring {
      */
     void start() {
         leader.leadership().onChange(registrar::onRaftStateChanged);
-        ports.catchUpTracker.whenCaughtUp(registrar::onRaftStateChanged);
+        listenerWiring.catchUpTracker.whenCaughtUp(registrar::onRaftStateChanged);
         replica.namespaces.onChange(registrar::sendFullState);
         replica.state.topics().lifecycle().onChange(registrar::sendFullState);
         registrar.start();
-        replica.otherGroups.start();
+        replica.otherGroupRoutes.start();
     }
 
     /**
@@ -99,9 +102,9 @@ final class RegistrationWiring {
      */
     private Optional<ReportedRaftState> raftState() {
         View view = leader.leadership().view();
-        if (!ports.startupGate.isOpen()
-                || replica.transport.duplicateRejection().isPresent()
-                || !(view.isLeader() || ports.catchUpTracker.shouldRegister())) {
+        if (!listenerWiring.startupGate.isOpen()
+                || replica.transport.duplicateProcessRejectionReason().isPresent()
+                || !(view.isLeader() || listenerWiring.catchUpTracker.shouldRegister())) {
             return Optional.empty();
         }
         RaftStatus status = replica.node.status();

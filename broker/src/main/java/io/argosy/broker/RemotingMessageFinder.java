@@ -54,10 +54,11 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     private final QueueIndex queues;
     private final QueueReader reader;
     private final DeliveredMessageEncoder encoder;
-    private final ByteBudget responses;
+    private final ByteBudget responseBudget;
     private final UserQuotaRegistry quotas;
     private final LongSupplier nanoClock;
-    private final BlockingRpcExecutor threads = new BlockingRpcExecutor("classic-search", THREADS, QUEUED_SEARCHES_MAX);
+    private final BlockingRpcExecutor searchExecutor =
+            new BlockingRpcExecutor("classic-search", THREADS, QUEUED_SEARCHES_MAX);
 
     /**
      * The caller of a search.
@@ -70,7 +71,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
      * Creates the finder.
      *
      * @param searchWiring the message search service; this future completes before the first request arrives
-     * @param responses the limit on memory held by responses to clients; a search is rejected while that memory is
+     * @param responseBudget the limit on memory held by responses to clients; a search is rejected while that memory is
      *     exhausted
      */
     RemotingMessageFinder(
@@ -79,7 +80,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             QueueIndex queues,
             QueueReader reader,
             DeliveredMessageEncoder encoder,
-            ByteBudget responses,
+            ByteBudget responseBudget,
             UserQuotaRegistry quotas,
             LongSupplier nanoClock) {
         this.searchWiring = searchWiring;
@@ -87,7 +88,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
         this.queues = queues;
         this.reader = reader;
         this.encoder = encoder;
-        this.responses = responses;
+        this.responseBudget = responseBudget;
         this.quotas = quotas;
         this.nanoClock = nanoClock;
     }
@@ -135,7 +136,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                     List<Message> messages = new ArrayList<>();
                     for (MessageSearchHit hit : searchWiring
                             .join()
-                            .find(new io.argosy.broker.log.search.MessageSearchQuery(
+                            .findMessages(new io.argosy.broker.log.search.MessageSearchQuery(
                                     query.id(),
                                     Set.of(topic.topicId()),
                                     query.key(),
@@ -143,12 +144,12 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                                     query.fromMillis(),
                                     query.toMillis(),
                                     true,
-                                    query.max(),
+                                    query.messagesMax(),
                                     ""))
                             .messages()) {
                         // Skip delayed messages and uncommitted transactional messages, which have no queue offset yet.
                         if (hit.offset().isPresent() && hit.topicId() == topic.topicId()) {
-                            messages.add(message(
+                            messages.add(toMessage(
                                     hit.bytes(), hit.queueId(), hit.offset().getAsLong(), hit.storedMillis()));
                         }
                     }
@@ -178,8 +179,8 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                                         Integer.MAX_VALUE)
                                 .join()) {
                             if (!message.isLost()) {
-                                messages.add(
-                                        message(message.bytes(), queueId, message.offset(), message.timestampMillis()));
+                                messages.add(toMessage(
+                                        message.bytes(), queueId, message.offset(), message.timestampMillis()));
                             }
                         }
                     }
@@ -189,19 +190,20 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                 failed);
     }
 
-    private Message message(ByteBuffer bytes, int queueId, long offset, long storedMillis)
+    private Message toMessage(ByteBuffer bytes, int queueId, long offset, long storedMillis)
             throws InvalidProtocolBufferException {
-        return Message.parseFrom(encoder.message(bytes, DeliveryMetadata.forPull("", queueId, offset, storedMillis)));
+        return Message.parseFrom(
+                encoder.encodeMessage(bytes, DeliveryMetadata.forPull("", queueId, offset, storedMillis)));
     }
 
     private void runSearch(
             Searcher searcher,
             String topic,
-            TopicLookup look,
+            TopicLookup lookup,
             Consumer<List<Message>> callback,
             Consumer<String> failed) {
         try {
-            threads.executeFor(searcher.queue, () -> {
+            searchExecutor.executeFor(searcher.queue, () -> {
                 // Check the caller's read quota when the search starts running, not when it is queued. By then, the
                 // caller's earlier searches have been charged to the quota.
                 Optional<UserQuota> quota = quotas.of(() -> new AuthenticationResult(searcher.user, ""));
@@ -212,7 +214,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                     failed.accept(overQuota.get().text());
                     return;
                 }
-                if (responses.forUser(searcher.user).isFull()) {
+                if (responseBudget.forUser(searcher.user).isFull()) {
                     failed.accept("the memory for responses to clients is exhausted; try again");
                     return;
                 }
@@ -220,7 +222,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                 try {
                     Optional<TopicView> found = topics.topic(topic);
                     if (found.isPresent()) {
-                        messages = look.findIn(found.get());
+                        messages = lookup.findIn(found.get());
                     }
                 } catch (InvalidProtocolBufferException | RuntimeException e) {
                     failed.accept("messages cannot be looked up now: " + e.getMessage());
@@ -243,12 +245,12 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
      * Returns an executor that runs other blocking lookups for RocketMQ remoting clients on the message search threads.
      * It rejects tasks while its queue is full.
      */
-    Executor thread() {
-        return task -> threads.executeFor(INTERNAL_SEARCHER.queue, task);
+    Executor lookupExecutor() {
+        return task -> searchExecutor.executeFor(INTERNAL_SEARCHER.queue, task);
     }
 
     @Override
     public void close() {
-        threads.close();
+        searchExecutor.close();
     }
 }

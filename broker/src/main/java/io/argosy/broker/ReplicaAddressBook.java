@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  */
 final class ReplicaAddressBook {
 
-    private static final String CLIENT_SERVICE = AdminDependencies.SERVICE_CLIENT;
-    private static final String ADMIN_SERVICE = AdminDependencies.SERVICE_ADMIN;
+    private static final String CLIENT_SERVICE = AdminDependencies.CLIENT_ADDRESS_PREFIX;
+    private static final String ADMIN_SERVICE = AdminDependencies.ADMIN_ADDRESS_PREFIX;
 
     private final BrokerConfig config;
     private final Map<ReplicaId, InetSocketAddress> peers;
@@ -45,7 +45,7 @@ final class ReplicaAddressBook {
         this.inRemotingRoutes = inRemotingRoutes;
     }
 
-    Optional<InetSocketAddress> peer(ReplicaId id) {
+    Optional<InetSocketAddress> peerAddress(ReplicaId id) {
         return Optional.ofNullable(peers.get(id))
                 .or(() -> member(id)
                         .map(RaftMember::peerAddress)
@@ -54,12 +54,12 @@ final class ReplicaAddressBook {
                         .map(address -> InetSocketAddress.createUnresolved(address.host(), address.port())));
     }
 
-    Optional<HostPort> admin(ReplicaId id) {
+    Optional<HostPort> adminAddress(ReplicaId id) {
         Optional<RaftMember> member = member(id);
         return member.map(this::configuredAddresses)
                 .orElseGet(() -> config.addressesOf(id.value()))
                 .map(ReplicaAddresses::admin)
-                .or(() -> member.flatMap(m -> service(m, ADMIN_SERVICE)));
+                .or(() -> member.flatMap(m -> serviceAddress(m, ADMIN_SERVICE)));
     }
 
     /**
@@ -92,8 +92,10 @@ final class ReplicaAddressBook {
 
     private Optional<ReplicaAddress> advertisedAddress(RaftMember member) {
         Optional<ReplicaAddresses> configured = configuredAddresses(member);
-        Optional<HostPort> client = configured.map(ReplicaAddresses::client).or(() -> service(member, CLIENT_SERVICE));
-        Optional<HostPort> admin = configured.map(ReplicaAddresses::admin).or(() -> service(member, ADMIN_SERVICE));
+        Optional<HostPort> client =
+                configured.map(ReplicaAddresses::client).or(() -> serviceAddress(member, CLIENT_SERVICE));
+        Optional<HostPort> admin =
+                configured.map(ReplicaAddresses::admin).or(() -> serviceAddress(member, ADMIN_SERVICE));
         return client.flatMap(
                 forClients -> admin.map(forTools -> address(member.id().value(), forClients, forTools)));
     }
@@ -114,8 +116,8 @@ final class ReplicaAddressBook {
         return status.get().membership().flatMap(m -> m.member(id));
     }
 
-    private static Optional<HostPort> service(RaftMember member, String name) {
-        for (String part : member.services().split(",", -1)) {
+    private static Optional<HostPort> serviceAddress(RaftMember member, String name) {
+        for (String part : member.applicationMetadata().split(",", -1)) {
             if (part.startsWith(name)) {
                 return Optional.of(HostPort.parse(part.substring(name.length())));
             }

@@ -54,7 +54,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
 
     private static final int AUDIT_EVENTS_MAX = 1000;
     private static final int CRASH_DUMP_BYTES_MAX = 256 << 10;
-    private static final int EVIDENCE_DIRECTORIES_MAX = 16;
+    private static final int CRASH_DUMP_DIRECTORIES_MAX = 16;
     private static final int KEY_FILE_BYTES_MAX = 64 << 10;
 
     /**
@@ -81,7 +81,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
             SecretRedactor redactor = new SecretRedactor(secrets());
             List<DiagnosticFile> files = new ArrayList<>();
             int leftChars = TOTAL_CHARS_MAX;
-            for (Map.Entry<String, String> source : sources().entrySet()) {
+            for (Map.Entry<String, String> source : contentsByFileName().entrySet()) {
                 String text = redactor.redact(source.getValue(), Math.max(0, Math.min(FILE_CHARS_MAX, leftChars)));
                 leftChars -= text.length();
                 files.add(DiagnosticFile.newBuilder()
@@ -95,14 +95,14 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
         }
     }
 
-    private Map<String, String> sources() throws IOException {
+    private Map<String, String> contentsByFileName() throws IOException {
         Map<String, String> sources = new LinkedHashMap<>();
         settings.ifPresent(config -> sources.put("settings.txt", String.join("\n", config.allSettings()) + "\n"));
         // An application that embeds a broker may not have Logback, so load its classes only if it is in use.
         if (LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")) {
             RecentLogAppender.recentLogText().ifPresent(events -> sources.put("log.txt", events));
         }
-        sources.put("threads.txt", threads());
+        sources.put("threads.txt", threadDump());
         sources.put("metrics.txt", replica.serverMetrics.scrape());
         sources.put("audit.txt", recentAuditEvents());
         for (Path directory : crashDumpDirectories()) {
@@ -116,7 +116,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
         return sources;
     }
 
-    private static String threads() {
+    private static String threadDump() {
         StringBuilder text = new StringBuilder("Java " + Runtime.version() + "\n");
         for (ThreadInfo thread : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {
             text.append("\n\"" + thread.getThreadName() + "\" " + thread.getThreadState());
@@ -135,7 +135,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
      */
     private String recentAuditEvents() throws InvalidProtocolBufferException {
         StringBuilder text = new StringBuilder();
-        for (AuditEvent event : replica.state.changes().newestEvents(0, 0, AUDIT_EVENTS_MAX)) {
+        for (AuditEvent event : replica.state.auditLog().newestEvents(0, 0, AUDIT_EVENTS_MAX)) {
             ChangeNote note = ChangeNote.parseFrom(event.details());
             if (note.getKind() == NoteKind.NOTE_KIND_CHANGE || note.getKind() == NoteKind.NOTE_KIND_RIGHTS) {
                 String outcome = event.outcome().isEmpty()
@@ -164,7 +164,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
                                     .matcher(entry.getFileName().toString())
                                     .matches())
                     .sorted(Comparator.reverseOrder())
-                    .limit(EVIDENCE_DIRECTORIES_MAX)
+                    .limit(CRASH_DUMP_DIRECTORIES_MAX)
                     .toList();
         }
     }

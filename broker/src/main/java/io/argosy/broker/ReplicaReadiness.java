@@ -32,7 +32,7 @@ record ReplicaReadiness(
     }
 
     /** Returns why the replica is not ready, or empty if it is ready. */
-    Optional<String> problem() {
+    Optional<String> notReadyReason() {
         RaftStatus now = status.get();
         if (now.failure().isPresent()) {
             return Optional.of("the replica has failed: " + now.failure().get());

@@ -72,7 +72,7 @@ public final class ReplicaRestore implements AutoCloseable {
         ExecutorService readAhead =
                 Executors.newFixedThreadPool(READ_AHEAD_THREADS, DaemonThreads.numbered("restore-reader"));
         lifecycle.onStop("restore readers", readAhead::shutdownNow);
-        ArchiveOpener source = openArchive(config, "restore.from", restore.from(), lifecycle);
+        ArchiveOpener source = openArchive(config, "restore.from", restore.backupUrl(), lifecycle);
         try {
             replica = lifecycle.add(
                     "restore",
@@ -81,7 +81,7 @@ public final class ReplicaRestore implements AutoCloseable {
                             source,
                             config.backup()
                                     .url()
-                                    .map(url -> url.equals(restore.from())
+                                    .map(url -> url.equals(restore.backupUrl())
                                             ? source
                                             : openArchive(config, "backup.url", url, lifecycle)),
                             config.backup().interval(),
@@ -90,7 +90,8 @@ public final class ReplicaRestore implements AutoCloseable {
                             new DiskReplayStorage(
                                     disk, context.raftConfig, config.memory().stateBytes()),
                             new LogSizeLimit(
-                                    config.raft().storage().maxBytes(), LogCapacity.freeSpace(disk, config.dataDir())),
+                                    config.raft().storage().maxBytes(),
+                                    LogCapacity.fromFreeDiskSpace(disk, config.dataDir())),
                             context.secret,
                             adminAddresses,
                             lifecycle.add("peers", new GrpcRestorePeers(others, context.prover, context.nanoClock)),
@@ -114,8 +115,8 @@ public final class ReplicaRestore implements AutoCloseable {
                 "started a restore group={} replica={} from={} to={} admin={} data={}",
                 config.group(),
                 config.replica(),
-                restore.from(),
-                restore.to().map(Object::toString).orElse("newest"),
+                restore.backupUrl(),
+                restore.targetTime().map(Object::toString).orElse("newest"),
                 config.listen().admin(),
                 config.dataDir().toAbsolutePath());
     }
@@ -146,7 +147,8 @@ public final class ReplicaRestore implements AutoCloseable {
      * brokers report 0, so that the metric does not disappear when the standby becomes the primary.
      */
     static void registerLagMetric(ServerMetrics metrics, DoubleSupplier seconds) {
-        metrics.gauge("argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);
+        metrics.registerGauge(
+                "argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);
     }
 
     public RestoringReplica replica() {

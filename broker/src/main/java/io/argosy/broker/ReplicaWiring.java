@@ -49,7 +49,7 @@ final class ReplicaWiring {
     private static final Logger log = LoggerFactory.getLogger(ReplicaWiring.class);
 
     /** The estimated heap usage of one client connection. */
-    private static final int CONNECTION_BYTES = 32 << 10;
+    private static final int HEAP_BYTES_PER_CONNECTION = 32 << 10;
 
     final BrokerContext context;
     final ServerMetrics serverMetrics;
@@ -63,7 +63,7 @@ final class ReplicaWiring {
     final GrpcPeerTransport transport;
     final LateBoundRaftNodeProxy node;
     final MessageLog messageLog;
-    final BrokerGroupRouteCache otherGroups;
+    final BrokerGroupRouteCache otherGroupRoutes;
     /**
      * Checks the permissions of clients. Like {@code namespaces} and {@code quotas} below, it is updated whenever the
      * replicated cluster settings change.
@@ -91,11 +91,11 @@ final class ReplicaWiring {
         opsServer = lifecycle.add(
                 "ops", MetricsAndHealthServer.start(config.listen().ops(), serverMetrics, readiness));
         stops = new ReplicaStopReasonExchange(context.clock);
-        clientLimits = ClientLimits.ofProcess(CONNECTION_BYTES, config.connectionsPerAddress());
-        clientLimits.registerGauges(metrics::gauge);
+        clientLimits = ClientLimits.ofProcess(HEAP_BYTES_PER_CONNECTION, config.connectionsPerAddress());
+        clientLimits.registerGauges(metrics::registerGauge);
         clientLimits.onRejectedSend(metrics::countRejection);
-        context.clientTls.registerGauges(metrics::gauge, context.clock);
-        context.credentials.registerGauges(metrics::gauge);
+        context.clientTls.registerGauges(metrics::registerGauge, context.clock);
+        context.credentials.registerGauges(metrics::registerGauge);
         metrics.registerMemory(workingMemory);
         ReplicaRestore.registerLagMetric(serverMetrics, () -> 0);
         readiness.close("starting: opening the data directory and recovering the log");
@@ -105,7 +105,7 @@ final class ReplicaWiring {
         // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
         // before the store so that it serves /livez during recovery.
         lifecycle.onStop("ops", opsServer);
-        metrics.gauge(
+        metrics.registerGauge(
                 "argosy.feature.level",
                 "Feature level of the broker group; the same on all its replicas",
                 state.features()::current);
@@ -120,7 +120,7 @@ final class ReplicaWiring {
                 peerServices);
         node = new LateBoundRaftNodeProxy(metrics.commitLatencyRecorder(), context.nanoClock);
         messageLog = new MessageLog(node::log);
-        otherGroups = lifecycle.add(
+        otherGroupRoutes = lifecycle.add(
                 "other groups",
                 new BrokerGroupRouteCache(
                         config.group(),
@@ -141,7 +141,7 @@ final class ReplicaWiring {
     }
 
     CreationQuotas creationQuotas() {
-        return new CreationQuotas(authorizer, quotas, state.topics(), state.progress(), context.nanoClock);
+        return new CreationQuotas(authorizer, quotas, state.topics(), state.consumerGroups(), context.nanoClock);
     }
 
     /**
@@ -173,13 +173,13 @@ final class ReplicaWiring {
                                 directory.logLimit, context.raftConfig.storage().segmentBytes()),
                         loops,
                         timers,
-                        clientLimits.responses(),
+                        clientLimits.responseBudget(),
                         workingMemory,
-                        otherGroups,
+                        otherGroupRoutes,
                         openFeatureLevelHold(config),
                         backup.environment,
                         context.clock,
-                        () -> context.clock.isComparedWithPeers() || isAlone(node.status()),
+                        () -> context.clock.isComparedWithPeers() || hasAtMostOneVoter(node.status()),
                         context.nanoClock),
                 lifecycle);
     }
@@ -192,7 +192,7 @@ final class ReplicaWiring {
         }
     }
 
-    private static boolean isAlone(RaftStatus status) {
+    private static boolean hasAtMostOneVoter(RaftStatus status) {
         return status.membership()
                 .filter(members -> members.voters().size() > 1)
                 .isEmpty();
@@ -214,18 +214,18 @@ final class ReplicaWiring {
      */
     RaftServer run(List<ServerServiceDefinition> relays, ComponentLifecycle lifecycle) {
         relays.forEach(peerServices::add);
-        context.clock.recordPastTime(state.machine().entryTimeMillis());
+        context.clock.recordLastKnownTime(state.machine().entryTimeMillis());
         RaftServer raft = startRaft();
         lifecycle.onStop("raft", raft);
         node.attach(raft);
         directory.state.beforeFlush(raft::syncLog);
-        metrics.disk(context.config.dataDir());
+        metrics.registerFreeDiskSpace(context.config.dataDir());
         metrics.registerScrubber(raft::scrubStatus);
-        metrics.clock(context.clock::skew);
-        metrics.total(
+        metrics.registerClockSkew(context.clock::skew);
+        metrics.registerCounter(
                 "argosy.raft.copies",
                 "Processes that this replica rejected because they run on a copy of a peer's data directory",
-                transport::duplicateCount);
+                transport::duplicateProcessCount);
         return raft;
     }
 

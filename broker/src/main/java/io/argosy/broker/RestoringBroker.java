@@ -104,7 +104,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         } catch (RuntimeException | Error e) {
             log.error("the restored broker cannot start", e);
             ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;
-            fatalErrors.failed(code.value(), e);
+            fatalErrors.onFatalError(code.value(), e);
         }
     }
 

@@ -24,7 +24,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
      * How long a starting replica waits for a leader before it registers with the name servers anyway, so that
      * operators can see it. A normal election takes far less time.
      */
-    private static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LEADER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * A starting replica that is at most this many log entries behind the leader still serves clients. It will catch up
@@ -42,7 +42,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
      * If a replica applies everything up to the leader's commit index within this time, it counts as caught up. It then
      * lacks only the few entries that were written during that time.
      */
-    private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long FINAL_ROUND_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * The maximum number of times that the replica fetches the leader's commit index and catches up to it. Without this
@@ -64,8 +64,8 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     private Optional<CompletableFuture<Long>> commitQuery = Optional.empty();
     private OptionalLong firstQueryNanos = OptionalLong.empty();
     private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
-    private OptionalLong target = OptionalLong.empty();
-    private long targetNanos;
+    private OptionalLong targetIndex = OptionalLong.empty();
+    private long targetSetAtNanos;
     private int rounds;
     private boolean caughtUp;
 
@@ -110,7 +110,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
         if (leaderlessSinceNanos.isEmpty()) {
             leaderlessSinceNanos = OptionalLong.of(nowNanos);
         }
-        return nowNanos - leaderlessSinceNanos.getAsLong() >= ELECTION_NANOS;
+        return nowNanos - leaderlessSinceNanos.getAsLong() >= LEADER_WAIT_NANOS;
     }
 
     /** Runs the action once the replica has caught up, or immediately if it already has. */
@@ -135,9 +135,9 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
             caughtUp = isCaughtUp(now);
             if (!caughtUp) {
                 return Optional.of(
-                        target.isEmpty()
+                        targetIndex.isEmpty()
                                 ? "the leader has not reported its commit index yet"
-                                : "applied " + now.appliedIndex() + " of " + target.getAsLong() + " entries");
+                                : "applied " + now.appliedIndex() + " of " + targetIndex.getAsLong() + " entries");
             }
             actions = List.copyOf(listeners);
             listeners.clear();
@@ -147,7 +147,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     private synchronized long entriesBehind(RaftStatus now) {
-        return target.orElse(now.appliedIndex()) - now.appliedIndex();
+        return targetIndex.orElse(now.appliedIndex()) - now.appliedIndex();
     }
 
     private boolean isCaughtUp(RaftStatus now) {
@@ -155,7 +155,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
             return false;
         }
         long nowNanos = nanoClock.getAsLong();
-        if (target.isEmpty() || (reachedTarget(now) && !isLastRound(nowNanos))) {
+        if (targetIndex.isEmpty() || (reachedTarget(now) && !isLastRound(nowNanos))) {
             if (now.isLeader()) {
                 setTarget(now.commitIndex(), nowNanos);
             } else {
@@ -166,16 +166,16 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     private boolean isLastRound(long nowNanos) {
-        return nowNanos - targetNanos <= ROUND_NANOS || rounds >= ROUNDS_MAX;
+        return nowNanos - targetSetAtNanos <= FINAL_ROUND_NANOS_MAX || rounds >= ROUNDS_MAX;
     }
 
     private boolean reachedTarget(RaftStatus now) {
-        return target.isPresent() && now.appliedIndex() >= target.getAsLong();
+        return targetIndex.isPresent() && now.appliedIndex() >= targetIndex.getAsLong();
     }
 
     private void setTarget(long index, long nowNanos) {
-        target = OptionalLong.of(index);
-        targetNanos = nowNanos;
+        targetIndex = OptionalLong.of(index);
+        targetSetAtNanos = nowNanos;
         firstQueryNanos = OptionalLong.empty();
         rounds++;
     }

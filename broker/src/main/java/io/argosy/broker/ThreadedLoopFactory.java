@@ -19,7 +19,7 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
 
     private static final int WORKERS = 2;
 
-    private final String suffix;
+    private final String threadNameSuffix;
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final ExecutorService workers;
@@ -27,15 +27,16 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     /**
      * Creates the factory and its worker pool.
      *
-     * @param suffix the suffix of the thread names
+     * @param threadNameSuffix the suffix of the thread names
      * @param onFatal stops the replica when an event loop dies, because the replica could then no longer serve requests
      *     as leader
      */
-    ThreadedLoopFactory(String suffix, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
-        this.suffix = suffix;
+    ThreadedLoopFactory(String threadNameSuffix, LongSupplier nanoClock, Consumer<Throwable> onFatal) {
+        this.threadNameSuffix = threadNameSuffix;
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
-        this.workers = Executors.newFixedThreadPool(WORKERS, DaemonThreads.numbered("consume-worker-" + suffix));
+        this.workers =
+                Executors.newFixedThreadPool(WORKERS, DaemonThreads.numbered("consume-worker-" + threadNameSuffix));
     }
 
     @Override
@@ -45,7 +46,7 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
 
     @Override
     public ScheduledTaskThread newTimer(String name) {
-        return ScheduledTaskThread.create(name + "-" + suffix);
+        return ScheduledTaskThread.create(name + "-" + threadNameSuffix);
     }
 
     @Override

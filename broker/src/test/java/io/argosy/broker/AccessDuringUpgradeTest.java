@@ -7,7 +7,7 @@ import static io.argosy.server.remoting.RemotingSocket.PULL_CODE;
 import static io.argosy.server.remoting.RemotingSocket.REPLY_CODE;
 import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.properties;
-import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.sendRequestFields;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.proto.v1.AdminCode;
@@ -38,7 +38,7 @@ class AccessDuringUpgradeTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.startAtFeatureLevel(directory, 10);
-        assertThat(store(User.newBuilder(), 1).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertThat(storeUser(User.newBuilder(), 1).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
     @AfterAll
@@ -46,7 +46,7 @@ class AccessDuringUpgradeTest {
         cluster.close();
     }
 
-    private static AdminStatus store(User.Builder user, long version) throws Exception {
+    private static AdminStatus storeUser(User.Builder user, long version) throws Exception {
         ClusterSettings settings = AccessSettings.withUsers(
                         ClusterSecret.load(cluster.secretFile),
                         SECRET,
@@ -65,13 +65,13 @@ class AccessDuringUpgradeTest {
                 User.newBuilder().setRemotingAdminDisabled(true),
                 User.newBuilder().setTopics(5),
                 User.newBuilder().setGroups(5))) {
-            AdminStatus status = store(user, 2);
+            AdminStatus status = storeUser(user, 2);
 
             assertThat(status.getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
             assertThat(status.getMessage()).contains("feature level 13");
         }
-        assertThat(store(User.newBuilder().setQueues(5), 2).getMessage()).contains("feature level 17");
-        assertThat(store(User.newBuilder().setConnections(50), 2).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertThat(storeUser(User.newBuilder().setQueues(5), 2).getMessage()).contains("feature level 17");
+        assertThat(storeUser(User.newBuilder().setConnections(50), 2).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
     @Test
@@ -81,7 +81,7 @@ class AccessDuringUpgradeTest {
                 RemotingSocket replier = connect()) {
             requester.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
-            requester.call(SEND_CODE, sendFields("questions", "properties", request), "why");
+            requester.call(SEND_CODE, sendRequestFields("questions", "properties", request), "why");
             Map<String, String> pull =
                     Map.of("consumerGroup", "g", "topic", "questions", "queueId", "0", "queueOffset", "0");
 

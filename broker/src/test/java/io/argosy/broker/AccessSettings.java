@@ -31,7 +31,7 @@ final class AccessSettings {
     }
 
     /** Returns the request that stores this version of the settings in the broker group g1. */
-    static ReplaceSettingsRequest replacement(ClusterSettings settings, long version) {
+    static ReplaceSettingsRequest replaceRequest(ClusterSettings settings, long version) {
         return ReplaceSettingsRequest.newBuilder()
                 .setTable(SettingsTable.newBuilder()
                         .setStamp(SettingsStamp.newBuilder()

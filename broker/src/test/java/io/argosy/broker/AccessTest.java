@@ -2,7 +2,7 @@ package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
-import static io.argosy.broker.ClientRequests.OF_TOPICS_AND_GROUPS;
+import static io.argosy.broker.ClientRequests.TOPIC_AND_GROUP_REQUESTS;
 import static io.argosy.broker.ClientRequests.TOPIC_REQUESTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,12 +46,12 @@ class AccessTest {
     void everyCallRequiresTopicPermission() throws IOException {
         LeaderWiring leader = leaderWithTopic(authorizerDenying(Resource.TOPIC));
 
-        ClientRequests.REMOTING_OF_TOPICS.forEach(
+        ClientRequests.REMOTING_TOPIC_REQUESTS.forEach(
                 (method, request) -> expectRejection(leader, method, request, "topic:orders"));
         Set<String> byTopicId = Set.of("RecallMessage", "EndTransaction", "EndTransactions");
         TOPIC_REQUESTS.forEach((method, request) -> {
             if (byTopicId.contains(method)) {
-                assertThat(rejection(leader, method, request))
+                assertThat(rejectionMessage(leader, method, request))
                         .as(method)
                         .contains("permission to publish")
                         .doesNotContain("orders");
@@ -59,14 +59,15 @@ class AccessTest {
                 expectRejection(leader, method, request, "topic:orders");
             }
         });
-        OF_TOPICS_AND_GROUPS.forEach((method, request) -> expectRejection(leader, method, request, "topic:orders"));
+        TOPIC_AND_GROUP_REQUESTS.forEach((method, request) -> expectRejection(leader, method, request, "topic:orders"));
     }
 
     @Test
     void everyCallRequiresConsumerGroupPermission() throws IOException {
         LeaderWiring leader = leaderWithTopic(authorizerDenying(Resource.GROUP));
 
-        OF_TOPICS_AND_GROUPS.forEach((method, request) -> expectRejection(leader, method, request, "group:billing"));
+        TOPIC_AND_GROUP_REQUESTS.forEach(
+                (method, request) -> expectRejection(leader, method, request, "group:billing"));
         ClientRequests.GROUP_REQUESTS.forEach(
                 (method, request) -> expectRejection(leader, method, request, "group:billing"));
     }
@@ -79,20 +80,21 @@ class AccessTest {
         }
 
         for (Map<String, MessageLite> calls : List.of(
-                ClientRequests.REMOTING_OF_TOPICS,
+                ClientRequests.REMOTING_TOPIC_REQUESTS,
                 TOPIC_REQUESTS,
-                OF_TOPICS_AND_GROUPS,
+                TOPIC_AND_GROUP_REQUESTS,
                 ClientRequests.GROUP_REQUESTS)) {
-            calls.forEach((method, request) ->
-                    assertThat(rejection(leader, method, request)).as(method).contains("is being handed over"));
+            calls.forEach((method, request) -> assertThat(rejectionMessage(leader, method, request))
+                    .as(method)
+                    .contains("is being handed over"));
         }
     }
 
     @Test
     void testCoversEveryLeaderRpc() throws IOException {
         Set<String> known = new HashSet<>(TOPIC_REQUESTS.keySet());
-        known.addAll(OF_TOPICS_AND_GROUPS.keySet());
-        known.addAll(ClientRequests.REMOTING_OF_TOPICS.keySet());
+        known.addAll(TOPIC_AND_GROUP_REQUESTS.keySet());
+        known.addAll(ClientRequests.REMOTING_TOPIC_REQUESTS.keySet());
         known.addAll(ClientRequests.GROUP_REQUESTS.keySet());
 
         assertThat(LeaderMethodTable.of(leaderWithTopic(ALLOW_ALL).api(), "g1", InstantSource.system())
@@ -105,11 +107,11 @@ class AccessTest {
     }
 
     private static void expectRejection(LeaderWiring leader, String method, MessageLite request, String what) {
-        assertThat(rejection(leader, method, request)).as(method).contains("client c", what);
+        assertThat(rejectionMessage(leader, method, request)).as(method).contains("client c", what);
     }
 
     /** Returns the text of the FORBIDDEN error with which the call must end. */
-    private static String rejection(LeaderWiring leader, String method, MessageLite request) {
+    private static String rejectionMessage(LeaderWiring leader, String method, MessageLite request) {
         LeaderFixture.Response response = new LeaderFixture.Response();
         var methods = LeaderMethodTable.of(leader.api(), "g1", InstantSource.system());
         var context = anonymousContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE);

@@ -29,7 +29,7 @@ final class AdminCalls {
     }
 
     static AdminStatus replaceSettings(AdminBlockingStub admin, ClusterSettings settings, long version) {
-        return admin.replaceSettings(AccessSettings.replacement(settings, version))
+        return admin.replaceSettings(AccessSettings.replaceRequest(settings, version))
                 .getStatus();
     }
 }

@@ -38,6 +38,6 @@ class AdvertisedListenerCheckTest {
         SystemCheckResult client = check.runAll().get(0);
 
         assertThat(client.verdict()).isEqualTo(verdict);
-        assertThat(client.line()).contains("mq1 resolves to a loopback address", fix);
+        assertThat(client.formatLine()).contains("mq1 resolves to a loopback address", fix);
     }
 }

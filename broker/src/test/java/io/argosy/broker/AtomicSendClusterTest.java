@@ -37,7 +37,7 @@ final class AtomicSendClusterTest {
     private final Set<String> processedOrders = ConcurrentHashMap.newKeySet();
 
     @Test
-    void eachOrderIsProcessedExactlyOnceThoughItsLeaderStops() throws Exception {
+    void eachOrderIsProcessedExactlyOnceAcrossALeaderStop() throws Exception {
         ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();
@@ -49,7 +49,7 @@ final class AtomicSendClusterTest {
 
             List<Future<?>> working = new ArrayList<>();
             for (int i = 0; i < WORKERS; i++) {
-                working.add(workers.submit(() -> process(client, producer)));
+                working.add(workers.submit(() -> processOrders(client, producer)));
             }
             Awaitility.await().until(() -> processedOrders.size() > ORDERS / 4);
             cluster.stopBroker(
@@ -72,7 +72,7 @@ final class AtomicSendClusterTest {
         return Message.builder(topic, body.getBytes(UTF_8)).build();
     }
 
-    private void process(ArgosyClient client, Producer producer) {
+    private void processOrders(ArgosyClient client, Producer producer) {
         try (SimpleConsumer consumer = client.simpleConsumer("billing")
                 .subscribe("orders")
                 .awaitDuration(Duration.ofSeconds(1))

@@ -44,7 +44,7 @@ public final class BatchWrites {
             }
 
             @Override
-            public boolean cancelled() {
+            public boolean isCancelled() {
                 return false;
             }
 

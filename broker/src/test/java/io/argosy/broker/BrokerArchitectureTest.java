@@ -35,35 +35,36 @@ import org.junit.jupiter.api.Test;
  */
 class BrokerArchitectureTest {
 
-    private static final String ROOT = "io.argosy.broker";
+    private static final String ROOT_PACKAGE = "io.argosy.broker";
 
-    private static final String[] LOG = {ROOT + ".log"};
-    private static final String[] STATE = packages("state");
-    private static final String[] API = packages("api");
-    private static final String[] LEADER = packages("leader");
-    private static final String[] PROTOCOLS = packages("protocol", "metrics", "log.search", "restore");
+    private static final String[] LOG_PACKAGES = {ROOT_PACKAGE + ".log"};
+    private static final String[] STATE_PACKAGES = packages("state");
+    private static final String[] API_PACKAGES = packages("api");
+    private static final String[] LEADER_PACKAGES = packages("leader");
+    private static final String[] PROTOCOL_PACKAGES = packages("protocol", "metrics", "log.search", "restore");
 
     /** These packages assemble the process and may use every layer. */
-    private static final String[] WIRING_PACKAGES = {ROOT, ROOT + ".hosts"};
+    private static final String[] WIRING_PACKAGES = {ROOT_PACKAGE, ROOT_PACKAGE + ".hosts"};
 
-    private static final List<String[]> BOTTOM_TO_TOP = List.of(LOG, STATE, API, LEADER, PROTOCOLS, WIRING_PACKAGES);
+    private static final List<String[]> LAYERS_BOTTOM_TO_TOP =
+            List.of(LOG_PACKAGES, STATE_PACKAGES, API_PACKAGES, LEADER_PACKAGES, PROTOCOL_PACKAGES, WIRING_PACKAGES);
 
     @Test
     void noLayerDependsOnAHigherLayer() {
-        for (int i = 0; i < BOTTOM_TO_TOP.size() - 1; i++) {
+        for (int i = 0; i < LAYERS_BOTTOM_TO_TOP.size() - 1; i++) {
             noClasses()
                     .that()
-                    .resideInAnyPackage(BOTTOM_TO_TOP.get(i))
+                    .resideInAnyPackage(LAYERS_BOTTOM_TO_TOP.get(i))
                     .should()
                     .dependOnClassesThat()
-                    .resideInAnyPackage(union(BOTTOM_TO_TOP.subList(i + 1, BOTTOM_TO_TOP.size())))
+                    .resideInAnyPackage(union(LAYERS_BOTTOM_TO_TOP.subList(i + 1, LAYERS_BOTTOM_TO_TOP.size())))
                     .check(CLASSES);
         }
     }
 
     @Test
     void everyPackageBelongsToALayer() {
-        classes().should().resideInAnyPackage(union(BOTTOM_TO_TOP)).check(CLASSES);
+        classes().should().resideInAnyPackage(union(LAYERS_BOTTOM_TO_TOP)).check(CLASSES);
     }
 
     /** Argosy's own generated package also defines value types, such as the cluster settings, which are allowed. */
@@ -71,7 +72,7 @@ class BrokerArchitectureTest {
     void apiAndLeaderLayerUseNoRocketMqTypeNoRpcMessageAndNoGrpc() {
         noClasses()
                 .that()
-                .resideInAnyPackage(union(List.of(API, LEADER)))
+                .resideInAnyPackage(union(List.of(API_PACKAGES, LEADER_PACKAGES)))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.argosy.proto.v2..", "io.grpc..")
@@ -113,7 +114,7 @@ class BrokerArchitectureTest {
 
     /** Components receive the clock, so that tests can control it. The doctor measures the real disk. */
     @Test
-    void onlyTheContextAndTheDoctorReadTheMonotonicSystemClock() {
+    void onlyBrokerContextAndBrokerDoctorReadTheMonotonicSystemClock() {
         assertThat(CLASSES.stream()
                         .flatMap(type -> type.getAccessesFromSelf().stream())
                         .filter(access -> access.getTarget().getFullName().equals("java.lang.System.nanoTime()"))
@@ -126,7 +127,7 @@ class BrokerArchitectureTest {
     void stateLayerUsesNoClockAndNoRandomness() {
         noClasses()
                 .that()
-                .resideInAnyPackage(STATE)
+                .resideInAnyPackage(STATE_PACKAGES)
                 .should()
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()
@@ -152,7 +153,7 @@ class BrokerArchitectureTest {
     void stateLayerUsesNoThreadsAndNoNetworkMessages() {
         noClasses()
                 .that()
-                .resideInAnyPackage(STATE)
+                .resideInAnyPackage(STATE_PACKAGES)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.argosy.proto..", "io.grpc..", "java.net..")
@@ -169,7 +170,7 @@ class BrokerArchitectureTest {
     void onlyTheStoreAccessesFilesInTheStateLayer() {
         noClasses()
                 .that()
-                .resideInAnyPackage(STATE)
+                .resideInAnyPackage(STATE_PACKAGES)
                 .and()
                 .resideOutsideOfPackage("io.argosy.broker.state.store..")
                 .should()
@@ -182,7 +183,7 @@ class BrokerArchitectureTest {
     }
 
     private static String[] packages(String... names) {
-        return Stream.of(names).map(name -> ROOT + "." + name + "..").toArray(String[]::new);
+        return Stream.of(names).map(name -> ROOT_PACKAGE + "." + name + "..").toArray(String[]::new);
     }
 
     private static String[] union(List<String[]> layers) {

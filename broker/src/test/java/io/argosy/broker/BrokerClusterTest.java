@@ -57,7 +57,7 @@ final class BrokerClusterTest {
     static void start() throws Exception {
         cluster = LocalCluster.start(directory, 3);
         // A group without topics does not wait for its level: the tests create some.
-        awaitNewestLevel();
+        awaitNewestFeatureLevel();
     }
 
     @AfterAll
@@ -131,11 +131,11 @@ final class BrokerClusterTest {
 
     /** At once in a new group: there is nothing yet that an older program could be wanted for. */
     @Test
-    void newGroupStartsAtTheHighestFeatureLevel() throws Exception {
-        awaitNewestLevel();
+    void newBrokerGroupStartsAtTheHighestFeatureLevel() throws Exception {
+        awaitNewestFeatureLevel();
     }
 
-    private static void awaitNewestLevel() throws Exception {
+    private static void awaitNewestFeatureLevel() throws Exception {
         for (int replica = 1; replica <= 3; replica++) {
             AdminGrpc.AdminBlockingStub admin = admin(replica);
             await().untilAsserted(() -> assertThat(admin.describeReplica(DescribeReplicaRequest.getDefaultInstance())
@@ -272,7 +272,7 @@ final class BrokerClusterTest {
     }
 
     private static ManagedChannel channel(HostPort address) {
-        ManagedChannel channel = PeerEndpoints.channel(
+        ManagedChannel channel = PeerEndpoints.channelBuilder(
                         InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20)
                 .build();
         CHANNELS.add(channel);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 final class BrokerConfigTest {
 
-    private static final Path DOCUMENT = Path.of("../docs/reference/configuration.md");
+    private static final Path CONFIG_REFERENCE_PAGE = Path.of("../docs/reference/configuration.md");
     private static final String MINIMAL_YAML = """
             replica: 2
             secretFile: cluster.secret
@@ -71,7 +71,7 @@ final class BrokerConfigTest {
     void sharedClusterGuideConfigRequiresTls() throws IOException {
         BrokerConfig config = config(MINIMAL_YAML + yamlBlock("multi-tenancy.md", "client:"));
 
-        assertThat(config.tls().clients()).isEqualTo(TlsUse.REQUIRED);
+        assertThat(config.tls().clientTlsUse()).isEqualTo(TlsUse.REQUIRED);
         assertThat(config.tls().files()).isPresent();
     }
 
@@ -191,10 +191,10 @@ final class BrokerConfigTest {
 
     @Test
     void outOfRangeTopicSettingsAreRejected() {
-        assertThat(TopicLimits.problem(1, Duration.ofMinutes(1))).isEmpty();
-        assertThat(TopicLimits.problem(0, Duration.ofMinutes(1))).isPresent();
-        assertThat(TopicLimits.problem(65_537, Duration.ofMinutes(1))).isPresent();
-        assertThat(TopicLimits.problem(1, Duration.ofSeconds(1)))
+        assertThat(TopicLimits.validate(1, Duration.ofMinutes(1))).isEmpty();
+        assertThat(TopicLimits.validate(0, Duration.ofMinutes(1))).isPresent();
+        assertThat(TopicLimits.validate(65_537, Duration.ofMinutes(1))).isPresent();
+        assertThat(TopicLimits.validate(1, Duration.ofSeconds(1)))
                 .hasValueSatisfying(text -> assertThat(text).contains("1m"));
     }
 
@@ -208,11 +208,11 @@ final class BrokerConfigTest {
     /** Rewritten with {@code -Ddocs.rewrite=true}. */
     @Test
     void everyKeyIsDocumented() throws Exception {
-        String document = Files.readString(DOCUMENT);
-        String expected =
-                ConfigDocsGenerator.withSection(document, "broker", ConfigDocsGenerator.markdown(BrokerConfigKeys.ALL));
+        String document = Files.readString(CONFIG_REFERENCE_PAGE);
+        String expected = ConfigDocsGenerator.withSection(
+                document, "broker", ConfigDocsGenerator.renderMarkdown(BrokerConfigKeys.ALL));
         if (Boolean.getBoolean("docs.rewrite")) {
-            Files.writeString(DOCUMENT, expected);
+            Files.writeString(CONFIG_REFERENCE_PAGE, expected);
         } else {
             assertThat(document).isEqualTo(expected);
         }

@@ -21,7 +21,7 @@ public final class BrokerFixtures {
     public static final ResourceAuthorizer ALLOW_ALL = (caller, action, resource, name) -> true;
 
     /** Accepts new messages for every topic. */
-    public static final WriteGate OPEN_GATE = Optional::empty;
+    public static final WriteGate OPEN_WRITE_GATE = Optional::empty;
 
     private BrokerFixtures() {}
 

@@ -38,7 +38,7 @@ final class BrokerRestartTest {
 
             assertThat(new HashSet<>(orders.receive(30)))
                     .isEqualTo(IntStream.range(0, 30)
-                            .mapToObj(RocketMqGrpcOrders::text)
+                            .mapToObj(RocketMqGrpcOrders::orderBody)
                             .collect(Collectors.toSet()));
         }
     }

@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<Target> targets) {
 
-    static final Predicate<String> READS = Pattern.compile("(?i)/(list|describe|find|explain|get|query|search)")
+    static final Predicate<String> IS_READ_RPC = Pattern.compile("(?i)/(list|describe|find|explain|get|query|search)")
             .asPredicate();
-    static final Predicate<String> DELETES =
+    static final Predicate<String> IS_DELETE_RPC =
             Pattern.compile("(?i)/(delete|undelete|forget)").asPredicate();
 
     /**
@@ -94,7 +94,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
             Message withOptions = populateFields(empty.toBuilder(), target, name, true);
             requests.add(withOptions);
             requests.add(populateFields(empty.toBuilder(), target, name, false));
-            if (READS.test(method.getFullMethodName())
+            if (IS_READ_RPC.test(method.getFullMethodName())
                     && method.getFullMethodName().contains("Admin")) {
                 // Each field of a query narrows its result, so also send them one by one.
                 requests.add(empty);
@@ -145,7 +145,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
                     field.getName().matches("client_type|resolution")
                             ? field.getEnumType().findValueByNumber(2)
                             : null;
-                default -> scalar(field, target, name, options);
+                default -> scalarValueFor(field, target, name, options);
             };
             if (value instanceof ClusterSettings) {
                 continue; // Only a superuser may send them.
@@ -159,7 +159,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
         return message.build();
     }
 
-    private static @Nullable Object scalar(FieldDescriptor field, Target target, String name, boolean options) {
+    private static @Nullable Object scalarValueFor(FieldDescriptor field, Target target, String name, boolean options) {
         return switch (field.getJavaType() + " " + field.getName()) {
             case "STRING name" -> name;
             case "STRING topic" -> target.topic;

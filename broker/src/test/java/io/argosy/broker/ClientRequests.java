@@ -56,9 +56,9 @@ final class ClientRequests {
                             .setTopic(TOPIC)
                             .setExpression(FilterExpression.newBuilder().setExpression("*"))))
             .build();
-    static final String PENDING_HANDLE = new RecallHandle("g1", 1, 1, 1, "m").encode();
+    static final String PENDING_MESSAGE_HANDLE = new RecallHandle("g1", 1, 1, 1, "m").encode();
     static final EndTransactionRequest END = EndTransactionRequest.newBuilder()
-            .setTransactionId(PENDING_HANDLE)
+            .setTransactionId(PENDING_MESSAGE_HANDLE)
             .setResolution(TransactionResolution.COMMIT)
             .build();
 
@@ -66,14 +66,14 @@ final class ClientRequests {
             "SendMessage", SendMessageRequest.newBuilder().addMessages(MESSAGE).build(),
             "RecallMessage",
                     RecallMessageRequest.newBuilder()
-                            .setRecallHandle(PENDING_HANDLE)
+                            .setRecallHandle(PENDING_MESSAGE_HANDLE)
                             .build(),
             "EndTransaction", END,
             "EndTransactions", EndTransactionsRequest.newBuilder().addEnds(END).build(),
             "QueryOffset",
                     QueryOffsetRequest.newBuilder().setMessageQueue(QUEUE).build());
 
-    static final Map<String, MessageLite> OF_TOPICS_AND_GROUPS = Map.of(
+    static final Map<String, MessageLite> TOPIC_AND_GROUP_REQUESTS = Map.of(
             "ReceiveMessage",
             ReceiveMessageRequest.newBuilder()
                     .setGroup(GROUP)
@@ -128,7 +128,7 @@ final class ClientRequests {
                     .build());
 
     /** Internal requests for the topics of remoting clients. No port serves them. */
-    static final Map<String, MessageLite> REMOTING_OF_TOPICS = Map.of(
+    static final Map<String, MessageLite> REMOTING_TOPIC_REQUESTS = Map.of(
             "EnsureTopic",
             EnsureTopicRequest.newBuilder().setTopic(TOPIC).setQueueCount(4).build());
 

@@ -20,7 +20,7 @@ final class ClusterSettingsFixture {
     void replace(ClusterSettings settings) throws Exception {
         var admin = cluster.admin(1);
 
-        ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
+        ReplaceSettingsRequest request = AccessSettings.replaceRequest(settings, ++version);
 
         assertOk(admin.replaceSettings(request).getStatus());
         cluster.awaitApplied();

@@ -27,7 +27,7 @@ final class ComposeFileTest {
         Map<?, ?> services = services("outside", "0.0.0.0");
         List<BrokerConfig> replicas = replicas(services);
 
-        assertThat(map(services, "namesrv").get("network_mode")).isEqualTo("host");
+        assertThat(childMap(services, "namesrv").get("network_mode")).isEqualTo("host");
         assertThat(replicas).extracting(BrokerConfig::replica).containsExactly(1, 2, 3);
         assertThat(replicas).allSatisfy(config -> {
             assertThat(config.replicas()).hasSize(3).isEqualTo(replicas.get(0).replicas());
@@ -43,7 +43,7 @@ final class ComposeFileTest {
     void remoteAccessIsOffByDefault() throws IOException {
         Map<?, ?> services = services("127.0.0.1", "127.0.0.1");
 
-        assertThat(map(map(services, "namesrv"), "environment").get("ARGOSY_CLIENT_HOST"))
+        assertThat(childMap(childMap(services, "namesrv"), "environment").get("ARGOSY_CLIENT_HOST"))
                 .isEqualTo("127.0.0.1");
         assertThat(replicas(services))
                 .extracting(config -> config.listen().client().host())
@@ -52,7 +52,7 @@ final class ComposeFileTest {
 
     private static List<BrokerConfig> replicas(Map<?, ?> services) {
         return IntStream.rangeClosed(1, 3)
-                .mapToObj(id -> config(map(map(services, "broker-" + id), "environment")))
+                .mapToObj(id -> config(childMap(childMap(services, "broker-" + id), "environment")))
                 .toList();
     }
 
@@ -62,16 +62,16 @@ final class ComposeFileTest {
                 .replace("${ARGOSY_HOST:-127.0.0.1}", host)
                 .replace("${ARGOSY_LISTEN:-127.0.0.1}", listen);
         Map<?, ?> file = (Map<?, ?>) new Load(LoadSettings.builder().build()).loadFromString(text);
-        return map(file, "services");
+        return childMap(file, "services");
     }
 
-    private static Map<?, ?> map(Map<?, ?> parent, String key) {
+    private static Map<?, ?> childMap(Map<?, ?> parent, String key) {
         return (Map<?, ?>) requireNonNull(parent.get(key), key);
     }
 
     private static BrokerConfig config(Map<?, ?> environment) {
         Map<String, String> variables = new HashMap<>();
-        map(environment, YAML_MERGE_KEY).forEach((name, value) -> variables.put("" + name, "" + value));
+        childMap(environment, YAML_MERGE_KEY).forEach((name, value) -> variables.put("" + name, "" + value));
         environment.forEach((name, value) -> variables.put("" + name, "" + value));
         variables.remove(YAML_MERGE_KEY);
         return BrokerConfigKeys.configOf(

@@ -26,7 +26,7 @@ final class DiagnosticsTest {
                 Files.writeString(crash.resolve("what.txt"), "a line\n".repeat(50_000));
                 Files.writeString(crash.resolve("inputs.txt"), "a line\n".repeat(50_000));
             }
-            AdminGrpc.AdminBlockingStub admin = server.admin().withMaxInboundMessageSize(16 << 20);
+            AdminGrpc.AdminBlockingStub admin = server.adminChannel().withMaxInboundMessageSize(16 << 20);
 
             Map<String, String> files =
                     admin.diagnostics(DiagnosticsRequest.getDefaultInstance()).getFilesList().stream()

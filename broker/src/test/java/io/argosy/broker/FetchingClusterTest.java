@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class FetchingClusterTest {
 
     private static final int MESSAGES = 3_000;
-    private static final int GROUPS = 30;
+    private static final int MESSAGE_GROUP_COUNT = 30;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
@@ -70,7 +70,7 @@ final class FetchingClusterTest {
                 3,
                 new RaftConfig.ReplicationLimits(
                         limits.batchBytesMax(),
-                        limits.windowBytes(),
+                        limits.inflightBytesMax(),
                         limits.uncommittedBytesMax(),
                         256 << 10,
                         limits.readerThreads(),
@@ -153,12 +153,13 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void batchesThatShareEntriesAreReadInOrderFromDiskAndMemory() throws Exception {
+    void batchesThatShareLogEntriesAreReadInOrderFromDiskAndMemory() throws Exception {
         int queues = 100;
         int count = 6 * queues;
         await().until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
         CreateTopicRequest wide = createTopicRequest("wide", queues);
-        await().until(() -> leader().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
+        await().until(() ->
+                leaderAdmin().createTopic(wide).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         await().ignoreExceptions().until(() -> client.queues("wide").size() == queues);
         long before = cluster.broker(cluster.awaitLeader()).node().status().lastIndex();
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
@@ -206,7 +207,8 @@ final class FetchingClusterTest {
 
     @Test
     void batchedMessageGroupsAreReadOnceAndInOrderAfterQueueRemapping() throws Exception {
-        await().until(() -> leader().describeReplica(DescribeReplicaRequest.getDefaultInstance())
+        await().until(() -> leaderAdmin()
+                        .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                         .getFeatureLevelInForce()
                 == Feature.LEVEL_SUPPORTED);
         CreateTopicRequest steps = CreateTopicRequest.newBuilder()
@@ -215,7 +217,8 @@ final class FetchingClusterTest {
                 .setType(TopicType.TOPIC_TYPE_FIFO)
                 .build();
         // Asked again, it says that the topic exists.
-        await().until(() -> leader().createTopic(steps).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
+        await().until(() ->
+                leaderAdmin().createTopic(steps).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         // The third queue gets groups only once the topic becomes FIFO again.
         alterFifoTopic(TopicType.TOPIC_TYPE_FIFO);
         List<SendReceipt> receipts = new ArrayList<>();
@@ -236,10 +239,10 @@ final class FetchingClusterTest {
             while (numbers.size() < receipts.size()) {
                 for (ReceivedMessage message : pollSome(consumer)) {
                     int number = Integer.parseInt(new String(message.body(), UTF_8));
-                    assertThat(message.messageGroup()).contains("order-" + number % GROUPS);
+                    assertThat(message.messageGroup()).contains("order-" + number % MESSAGE_GROUP_COUNT);
                     assertThat(message.messageId())
                             .isEqualTo(receipts.get(number).messageId());
-                    assertThat(newest.merge(message.queue() + "/" + number % GROUPS, number, Math::max))
+                    assertThat(newest.merge(message.queue() + "/" + number % MESSAGE_GROUP_COUNT, number, Math::max))
                             .isEqualTo(number);
                     numbers.add(number);
                 }
@@ -261,7 +264,7 @@ final class FetchingClusterTest {
         }
     }
 
-    private static AdminGrpc.AdminBlockingStub leader() throws Exception {
+    private static AdminGrpc.AdminBlockingStub leaderAdmin() throws Exception {
         return cluster.admin(cluster.awaitLeader());
     }
 
@@ -271,15 +274,15 @@ final class FetchingClusterTest {
                 .setQueueCount(3)
                 .setType(type)
                 .build();
-        await().until(() -> leader().alterTopic(change).getStatus().getCode() == AdminCode.ADMIN_CODE_OK);
+        await().until(() -> leaderAdmin().alterTopic(change).getStatus().getCode() == AdminCode.ADMIN_CODE_OK);
     }
 
     private static void sendFifoMessages(Producer producer, List<SendReceipt> receipts) {
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
-        for (int number = receipts.size(); sends.size() < 10 * GROUPS; number++) {
+        for (int number = receipts.size(); sends.size() < 10 * MESSAGE_GROUP_COUNT; number++) {
             sends.add(producer.sendAsync(
                     Message.builder("steps", Integer.toString(number).getBytes(UTF_8))
-                            .messageGroup("order-" + number % GROUPS)
+                            .messageGroup("order-" + number % MESSAGE_GROUP_COUNT)
                             .build()));
         }
         sends.forEach(send -> receipts.add(send.join()));

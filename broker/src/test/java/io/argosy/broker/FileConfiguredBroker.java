@@ -40,7 +40,7 @@ final class FileConfiguredBroker implements AutoCloseable {
     private final Path directory;
     private final ReplicaAddresses addresses = LocalCluster.freeAddresses();
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private final ManagedChannel admin;
+    private final ManagedChannel adminChannel;
 
     /** @param keys {@code dotted.name: value}, each */
     FileConfiguredBroker(Path directory, String... keys) throws Exception {
@@ -48,11 +48,11 @@ final class FileConfiguredBroker implements AutoCloseable {
         Path secretFile = Files.writeString(directory.resolve("secret"), "0123456789abcdef0123456789abcdef\n");
         secret = ClusterSecret.load(secretFile);
         namesrv = Namesrv.start(NamesrvConfig.local(secretFile));
-        write(keys);
-        ResolvedConfig config = read();
+        writeConfig(keys);
+        ResolvedConfig config = readConfig();
         broker = Broker.start(
                 BrokerConfigKeys.configOf(config),
-                new ConfigReloader.ConfigSource(config, this::read),
+                new ConfigReloader.ConfigSource(config, this::readConfig),
                 new FileSystemDisk(),
                 InstantSource.system(),
                 (exitCode, cause) -> {
@@ -62,16 +62,17 @@ final class FileConfiguredBroker implements AutoCloseable {
         await().atMost(TIMEOUT)
                 .until(() -> broker.hasAllFeatures() && broker.node().status().isLeader());
         PeerProver prover = new PeerProver(secret, "admin", new SecureRandom(), TIMEOUT);
-        admin = prover.connect(addresses.admin().resolve(), 1 << 20);
-        channels.add(admin);
-        prover.authenticate(admin).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        var unused = admin().createTopic(CreateTopicRequest.newBuilder()
-                .setName(ClientRequests.TOPIC.getName())
-                .build());
+        adminChannel = prover.connect(addresses.admin().resolve(), 1 << 20);
+        channels.add(adminChannel);
+        prover.authenticate(adminChannel).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        var unused = adminChannel()
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName(ClientRequests.TOPIC.getName())
+                        .build());
     }
 
     /** The file has these from now on, beside its addresses. */
-    void write(String... keys) throws IOException {
+    void writeConfig(String... keys) throws IOException {
         List<String> lines = new ArrayList<>(List.of(
                 "replica: 1",
                 "dataDir: " + directory.resolve("data"),
@@ -88,19 +89,19 @@ final class FileConfiguredBroker implements AutoCloseable {
         Files.write(directory.resolve("broker.yaml"), lines);
     }
 
-    private ResolvedConfig read() {
+    private ResolvedConfig readConfig() {
         return ServerArguments.parse(
                         List.of("--config", directory.resolve("broker.yaml").toString()))
                 .load(BrokerConfigKeys.ALL, Map.of());
     }
 
-    AdminGrpc.AdminBlockingStub admin() {
-        return AdminGrpc.newBlockingStub(admin).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    AdminGrpc.AdminBlockingStub adminChannel() {
+        return AdminGrpc.newBlockingStub(adminChannel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     ManagedChannel channel(HostPort address) {
         ManagedChannel channel =
-                PeerEndpoints.channel(address.resolve(), 1 << 20).build();
+                PeerEndpoints.channelBuilder(address.resolve(), 1 << 20).build();
         channels.add(channel);
         return channel;
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class FullDiskStartTest {
 
     @Test
-    void startOnAFullDiskExitsWithItsOwnCodeAndAdvice(@TempDir Path directory) throws IOException {
+    void startOnAFullDiskPrintsAdviceAndExitsWithADedicatedExitCode(@TempDir Path directory) throws IOException {
         Path secret = Files.writeString(directory.resolve("cluster.secret"), "0123456789abcdef0123456789abcdef\n");
         TreeMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
         addresses.put(1, new ReplicaAddresses(freeAddress(), freeAddress(), freeAddress()));

@@ -101,7 +101,9 @@ final class GoldenBackup {
                         directory.resolve("cluster.secret"),
                         List.of())
                 .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.ElectionTiming.relaxed(1), RaftConfig.ReplicationLimits.DEFAULT, STORAGE))
+                        RaftConfig.ElectionTiming.withLongTestTimeouts(1),
+                        RaftConfig.ReplicationLimits.DEFAULT,
+                        STORAGE))
                 .withBackup(config);
         var newest = new RestoreConfig(config.url().orElseThrow(), Optional.empty(), Optional.empty());
         try (ReplicaRestore restore =

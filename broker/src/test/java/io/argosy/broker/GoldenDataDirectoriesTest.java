@@ -84,9 +84,10 @@ final class GoldenDataDirectoriesTest {
         unpack(written);
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
-                assertThat(replica.log()).isEqualTo(expected("log-" + id));
-                assertThat(replica.rows()).isEqualTo(expected("rows-" + id));
-                assertThat(persistedState(replica.dumpState())).isEqualTo(persistedState(expected("view-" + id)));
+                assertThat(replica.log()).isEqualTo(readExpectedLines("log-" + id));
+                assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-" + id));
+                assertThat(persistedState(replica.dumpState()))
+                        .isEqualTo(persistedState(readExpectedLines("view-" + id)));
                 assertThat(replica.hasSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
             }
         }
@@ -106,7 +107,7 @@ final class GoldenDataDirectoriesTest {
     @EnumSource(
             value = GoldenVersion.class,
             names = {"LEVEL_5", "LEVEL_7"})
-    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestLevel(GoldenVersion written)
+    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestFeatureLevel(GoldenVersion written)
             throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(2, written.flush)) {
@@ -140,32 +141,41 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void level10KeepsLeasesInFlightAndDeletedTopics() throws Exception {
+    void featureLevel10DataKeepsInFlightLeasesAndSoftDeletedTopics() throws Exception {
         unpack(GoldenVersion.LEVEL_10);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
 
-            assertThat(state.progress().group("parcels-couriers").orElseThrow().queues())
+            assertThat(state.consumerGroups()
+                            .group("parcels-couriers")
+                            .orElseThrow()
+                            .queues())
                     .extracting(QueueView::inFlight)
                     .containsExactly(5L);
-            assertThat(state.progress().group("stops-couriers").orElseThrow().queues())
+            assertThat(state.consumerGroups()
+                            .group("stops-couriers")
+                            .orElseThrow()
+                            .queues())
                     .extracting(QueueView::inFlight)
                     .containsExactly(2L);
-            assertThat(state.topics().deleted()).extracting(TopicView::name).containsExactly("drafts");
+            assertThat(state.topics().softDeletedTopics())
+                    .extracting(TopicView::name)
+                    .containsExactly("drafts");
         }
     }
 
     @Test
-    void level13KeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
+    void featureLevel13DataKeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
         unpack(GoldenVersion.LEVEL_13);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
 
             assertThat(state.features().current()).isEqualTo(13);
-            assertThat(state.progress().settings("clerks").ackTimeout()).contains(GoldenLevel13Features.ACK_TIMEOUT);
+            assertThat(state.consumerGroups().settings("clerks").ackTimeout())
+                    .contains(GoldenLevel13Features.ACK_TIMEOUT);
             assertThat(view)
                     .filteredOn(line -> line.startsWith("message claims"))
                     .hasSize(2);
@@ -178,10 +188,12 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void level14KeepsMultiQueueEntriesOpenIndexRowsAndConsumerRecords() throws Exception {
+    void featureLevel14DataKeepsMultiQueueEntriesBufferedIndexRowsAndConsumerMetadata() throws Exception {
         unpack(GoldenVersion.LEVEL_14);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
-            assertThat(replica.rows()).as("index journal").anyMatch(row -> row.startsWith("queue-index ffffffff"));
+            assertThat(replica.dumpStoreRows())
+                    .as("index journal")
+                    .anyMatch(row -> row.startsWith("queue-index ffffffff"));
             List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
 
@@ -199,7 +211,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void encryptedBackupOfAnEarlierReleaseIsRestoredWhole() throws Exception {
+    void encryptedBackupOfAnEarlierReleaseIsFullyRestored() throws Exception {
         GoldenVersion written = GoldenVersion.LEVEL_16_WITH_BACKUP;
         unpack(written);
 
@@ -207,12 +219,12 @@ final class GoldenDataDirectoriesTest {
 
         try (StoppedReplica replica =
                 StoppedReplica.open(LocalCluster.dataDir(restored, 1), GoldenWriter.storage(written.flush))) {
-            assertThat(replica.rows()).isEqualTo(expected("rows-restored"));
+            assertThat(replica.dumpStoreRows()).isEqualTo(readExpectedLines("rows-restored"));
             assertThat(replica.dumpState())
-                    .containsAll(expected("view-2").stream()
+                    .containsAll(readExpectedLines("view-2").stream()
                             .filter(line -> line.matches("(topic|message|change|user) .*"))
                             .toList())
-                    .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.text(GoldenBackup.ORDER_AFTER_CHECKPOINT)));
+                    .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.orderBody(GoldenBackup.ORDER_AFTER_CHECKPOINT)));
         }
         try (LocalCluster cluster = reopen(written, restored, 1);
                 ArgosyClient client = client(cluster)) {
@@ -226,10 +238,10 @@ final class GoldenDataDirectoriesTest {
     @EnumSource(
             value = GoldenVersion.class,
             names = {"LEVEL_16", "LEVEL_16_WITH_BACKUP"})
-    void level16KeepsSavedMessagesAndReserves(GoldenVersion written) throws Exception {
+    void featureLevel16DataKeepsMessagesSavedFromRetentionAndTopicReserveBytes(GoldenVersion written) throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
-            assertThat(replica.rows())
+            assertThat(replica.dumpStoreRows())
                     .filteredOn(row -> row.startsWith("saved "))
                     .hasSize(2);
             List<String> view = replica.dumpState();
@@ -238,7 +250,7 @@ final class GoldenDataDirectoriesTest {
 
             assertThat(topic.reserveBytes()).isEqualTo(GoldenLevel16Features.RESERVE_BYTES);
             assertThat(state.queues().minOffset(topic.topicId(), 0)).isEqualTo(1);
-            assertThat(state.queues().firstInLog(topic.topicId(), 0)).isEqualTo(3);
+            assertThat(state.queues().firstOffsetInLog(topic.topicId(), 0)).isEqualTo(3);
             assertThat(view)
                     .filteredOn(line -> line.startsWith("message bookings"))
                     .hasSize(2);
@@ -246,7 +258,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void level17KeepsDeletionCountsPendingTotalsQueueQuotasAndTheGracePeriod() throws Exception {
+    void featureLevel17DataKeepsDeletedAndPendingCountsQueueQuotasAndBackupGracePeriod() throws Exception {
         unpack(GoldenVersion.LEVEL_17);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             ReplicatedState state = replica.replicated();
@@ -256,11 +268,11 @@ final class GoldenDataDirectoriesTest {
                     .orElseThrow()
                     .topicId();
 
-            assertThat(state.progress()
+            assertThat(state.consumerGroups()
                             .group(GoldenLevel17Features.GROUP)
                             .orElseThrow()
                             .queues())
-                    .extracting(QueueView::deletedUnread)
+                    .extracting(QueueView::deletedUnreadCount)
                     .containsExactly(2L);
             assertThat(state.pending().totalsByTopic()).containsKey(reminders).doesNotContainKey(salvaged);
             assertThat(state.backup().current().graceUntilMillis()).isPositive();
@@ -275,7 +287,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     @Test
-    void level15KeepsTheBackupStateOfARestoredGroup() throws Exception {
+    void featureLevel15DataKeepsTheBackupStateOfARestoredBrokerGroup() throws Exception {
         unpack(GoldenVersion.LEVEL_15);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.dumpState();
@@ -290,16 +302,16 @@ final class GoldenDataDirectoriesTest {
                             Command.Kind.BACKUP_TIMELINE,
                             Command.Kind.BACKUP_PROGRESS);
             assertThat(backup.mode()).isEqualTo(BackupState.Mode.ON);
-            assertThat(backup.window()).isEqualTo(GoldenLevel15Features.WINDOW);
+            assertThat(backup.restoreWindow()).isEqualTo(GoldenLevel15Features.RESTORE_WINDOW);
             assertThat(backup.timeline().orElseThrow().id()).isEqualTo(GoldenLevel15Features.TIMELINE);
-            assertThat(backup.parent().orElseThrow().timeline()).isEqualTo(GoldenLevel15Features.PARENT);
-            assertThat(backup.progress().corruption()).isEqualTo(GoldenLevel15Features.DAMAGE);
+            assertThat(backup.parent().orElseThrow().timeline()).isEqualTo(GoldenLevel15Features.PARENT_TIMELINE);
+            assertThat(backup.progress().corruption()).isEqualTo(GoldenLevel15Features.CORRUPTION_TEXT);
             assertThat(backup.gaps()).singleElement().matches(gap -> !gap.isOpen());
         }
     }
 
     @Test
-    void leasedAndDelayedMessagesOfLevel10AreDeliveredWhenTheirTimeHasPassed() throws Exception {
+    void leasedAndDelayedMessagesInFeatureLevel10DataAreDeliveredWhenDue() throws Exception {
         unpack(GoldenVersion.LEVEL_10);
         try (LocalCluster cluster = reopen(GoldenVersion.LEVEL_10, directory, 3);
                 ArgosyClient client = client(cluster)) {
@@ -345,7 +357,7 @@ final class GoldenDataDirectoriesTest {
     void replayOfAnOldLogProducesIdenticalStateRows(GoldenVersion written) throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            assertThat(GoldenWriter.replayedRows(replica.entries())).isEqualTo(expected("replayed"));
+            assertThat(GoldenWriter.replayedRows(replica.entries())).isEqualTo(readExpectedLines("replayed"));
         }
     }
 
@@ -360,25 +372,25 @@ final class GoldenDataDirectoriesTest {
             try (Producer producer = orders.producer()) {
                 orders.send(producer, 1000, 1010);
             }
-            Set<String> unread = expected("view-2").stream()
+            Set<String> unread = readExpectedLines("view-2").stream()
                     .filter(line -> line.startsWith("message " + RocketMqGrpcOrders.TOPIC))
                     .map(line -> line.replaceFirst(".*: ", ""))
                     .collect(Collectors.toCollection(HashSet::new));
-            expected("acked").forEach(unread::remove);
+            readExpectedLines("acked").forEach(unread::remove);
             for (int i = 1000; i < 1010; i++) {
-                unread.add(RocketMqGrpcOrders.text(i));
+                unread.add(RocketMqGrpcOrders.orderBody(i));
             }
 
             assertThat(orders.receive(unread.size())).containsExactlyInAnyOrderElementsOf(unread);
             awaitConvergence(cluster);
         }
-        List<String> old = new ArrayList<>(expected("view-2"));
+        List<String> old = new ArrayList<>(readExpectedLines("view-2"));
         old.removeIf(line -> !line.startsWith("topic") && !line.startsWith("message"));
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
                 assertThat(replica.dumpState())
                         .containsAll(old)
-                        .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.text(1009)));
+                        .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.orderBody(1009)));
             }
         }
     }
@@ -411,8 +423,8 @@ final class GoldenDataDirectoriesTest {
         return StoppedReplica.open(LocalCluster.dataDir(directory, id), GoldenWriter.storage(flush));
     }
 
-    private List<String> expected(String name) throws IOException {
-        return GoldenWriter.expected(directory, name);
+    private List<String> readExpectedLines(String name) throws IOException {
+        return GoldenWriter.readExpectedLines(directory, name);
     }
 
     private void unpack(GoldenVersion written) throws IOException {

@@ -60,7 +60,7 @@ final class GoldenFeatures {
         this.cluster = cluster;
     }
 
-    void store(boolean withSearchFiles) throws Exception {
+    void writeSampleData(boolean withSearchFiles) throws Exception {
         writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
         writer.commit(
                 new CreateTopic(GoldenWriter.now(), "steps", 2, LONG_RETENTION, FullLogPolicy.REFUSE, TopicType.FIFO));
@@ -84,10 +84,10 @@ final class GoldenFeatures {
             send(producer);
             consumeFifoMessages(client);
             sendAtomically(client, producer);
-            deadLetter(client, producer);
+            createDeadLetter(client, producer);
             applyAdminChanges();
-            skipAhead(client);
-            storeOfflineFilter(client);
+            seekForwardDuringFifoConsumption(client);
+            storeFilterOfOfflineConsumer(client);
             if (withSearchFiles) {
                 sendLargeMessages(producer);
             }
@@ -102,7 +102,7 @@ final class GoldenFeatures {
                 .setKeepFiltersMillis(Duration.ofDays(7).toMillis())
                 .build();
         for (AdminCode expected : List.of(AdminCode.ADMIN_CODE_OK, AdminCode.ADMIN_CODE_ALREADY_EXISTS)) {
-            check(admin().configureGroup(create).getStatus(), expected);
+            assertStatus(admin().configureGroup(create).getStatus(), expected);
         }
     }
 
@@ -110,14 +110,14 @@ final class GoldenFeatures {
         return cluster.admin(cluster.awaitLeader());
     }
 
-    private static void check(AdminStatus status, AdminCode expected) {
+    private static void assertStatus(AdminStatus status, AdminCode expected) {
         if (status.getCode() != expected) {
             throw new IllegalStateException(status.toString());
         }
     }
 
     /** While a consumer works on messages in order. */
-    private void skipAhead(ArgosyClient client) throws Exception {
+    private void seekForwardDuringFifoConsumption(ArgosyClient client) throws Exception {
         try (SimpleConsumer runners =
                 client.simpleConsumer("runners").subscribe("steps").build()) {
             receive(runners, 2);
@@ -126,12 +126,12 @@ final class GoldenFeatures {
                     .setTopic("steps")
                     .setEarliest(false)
                     .build();
-            check(admin().seekGroup(request).getStatus(), AdminCode.ADMIN_CODE_OK);
+            assertStatus(admin().seekGroup(request).getStatus(), AdminCode.ADMIN_CODE_OK);
         }
     }
 
     /** The consumer's filter stays in effect after it has left. */
-    private void storeOfflineFilter(ArgosyClient client) {
+    private void storeFilterOfOfflineConsumer(ArgosyClient client) {
         try (SimpleConsumer collectors = client.simpleConsumer("collectors")
                 .subscribe("bills", Filter.tags("tag1"))
                 .build()) {
@@ -193,7 +193,7 @@ final class GoldenFeatures {
                 .build();
         var table = SettingsTable.newBuilder().setStamp(stamp).setContent(settings.toByteString());
         var request = ReplaceSettingsRequest.newBuilder().setTable(table).setChanged(0);
-        check(admin().replaceSettings(request.build()).getStatus(), AdminCode.ADMIN_CODE_OK);
+        assertStatus(admin().replaceSettings(request.build()).getStatus(), AdminCode.ADMIN_CODE_OK);
     }
 
     private static Message message(String topic, String body) {
@@ -249,7 +249,7 @@ final class GoldenFeatures {
         }
     }
 
-    private void deadLetter(ArgosyClient client, Producer producer) throws Exception {
+    private void createDeadLetter(ArgosyClient client, Producer producer) throws Exception {
         producer.send(message("broken", "cannot be read"));
         try (SimpleConsumer strict =
                         client.simpleConsumer("strict").subscribe("broken").build();

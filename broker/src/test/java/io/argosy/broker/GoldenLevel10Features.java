@@ -48,7 +48,7 @@ final class GoldenLevel10Features {
         this.cluster = cluster;
     }
 
-    void store() throws Exception {
+    void writeSampleData() throws Exception {
         for (String topic : List.of("parcels", "drafts", "archive", "faulty")) {
             writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.LONG_RETENTION));
         }
@@ -62,7 +62,7 @@ final class GoldenLevel10Features {
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             deleteAndUndelete(client, producer);
-            recordFailure(client, producer);
+            recordDeliveryFailure(client, producer);
             moveDelayedMessageOutOfLog(producer);
             for (int i = 0; i < 6; i++) {
                 producer.send(Message.of("parcels", bytes("parcel " + i)));
@@ -71,7 +71,7 @@ final class GoldenLevel10Features {
                         .build());
             }
         }
-        spreadAndShortenRetention();
+        extendTopicAndShortenRetention();
         writer.commit(new SetBrokerGroupStage(GoldenWriter.now(), BrokerGroupStage.LEAVING, 0));
         writer.commit(new SetBrokerGroupStage(GoldenWriter.now(), BrokerGroupStage.SERVING, 0));
     }
@@ -116,8 +116,9 @@ final class GoldenLevel10Features {
                             DeleteTopicRequest.newBuilder().setName(topic).build())
                     .getStatus());
         }
-        awaitOk(() -> admin().undeleteTopic(undelete("archive", false)).getStatus());
-        awaitOk(() -> admin().undeleteGroup(undelete("archive-readers", true)).getStatus());
+        awaitOk(() -> admin().undeleteTopic(undeleteRequest("archive", false)).getStatus());
+        awaitOk(() ->
+                admin().undeleteGroup(undeleteRequest("archive-readers", true)).getStatus());
         awaitOk(() -> admin().forgetTopic(ForgetTopicRequest.newBuilder()
                         .setGroup("archive-readers")
                         .setTopic("archive")
@@ -125,7 +126,7 @@ final class GoldenLevel10Features {
                 .getStatus());
     }
 
-    private UndeleteRequest undelete(String name, boolean group) throws Exception {
+    private UndeleteRequest undeleteRequest(String name, boolean group) throws Exception {
         int id = admin()
                 .listDeleted(ListDeletedRequest.newBuilder().setGroups(group).build())
                 .getDeletedList()
@@ -138,7 +139,7 @@ final class GoldenLevel10Features {
     }
 
     /** A listener throws, so the lease stores the reason while the message waits for its retry. */
-    private void recordFailure(ArgosyClient client, Producer producer) throws Exception {
+    private void recordDeliveryFailure(ArgosyClient client, Producer producer) throws Exception {
         awaitOk(() -> admin().configureGroup(ConfigureGroupRequest.newBuilder()
                         .setName("inspectors")
                         .setCreate(true)
@@ -168,7 +169,7 @@ final class GoldenLevel10Features {
         var receipt = producer.send(Message.builder("reminders", bytes("copied"))
                 .deliverAfter(Duration.ofDays(1))
                 .build());
-        long ticket = GoldenLevel15Features.storedTicket(receipt.recallHandle());
+        long ticket = GoldenLevel15Features.storedPendingMessageTicket(receipt.recallHandle());
         ByteString message = io.argosy.proto.v2.Message.newBuilder()
                 .setSystemProperties(SystemProperties.newBuilder().setMessageId(receipt.messageId()))
                 .setBody(ByteString.copyFromUtf8("copied"))
@@ -180,7 +181,7 @@ final class GoldenLevel10Features {
                 List.of()));
     }
 
-    private void spreadAndShortenRetention() {
+    private void extendTopicAndShortenRetention() {
         awaitOk(() -> admin().spreadTopic(SpreadTopicRequest.newBuilder()
                         .setName("spread")
                         .setLike(TopicInfo.newBuilder()

@@ -33,7 +33,7 @@ final class GoldenLevel13Features {
     }
 
     /** Leaves a message that is redriven to the group "clerks", and that the group "auditors" must skip. */
-    void store() throws Exception {
+    void writeSampleData() throws Exception {
         writer.commit(new CreateTopic(GoldenWriter.now(), "claims", 1, GoldenWriter.LONG_RETENTION));
         AdminGrpc.AdminBlockingStub admin = cluster.admin(cluster.awaitLeader());
         ConfigureGroupRequest clerksSettings = ConfigureGroupRequest.newBuilder()

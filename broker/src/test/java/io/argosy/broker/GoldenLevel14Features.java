@@ -28,7 +28,7 @@ final class GoldenLevel14Features {
     }
 
     /** Leaves multi-queue entries, open index rows in all queues but the last one, and a consumer record. */
-    void store() throws Exception {
+    void writeSampleData() throws Exception {
         writer.commit(new CreateTopic(GoldenWriter.now(), "sensors", QUEUES, GoldenWriter.LONG_RETENTION));
         try (ArgosyClient client = cluster.client();
                 Producer producer =

@@ -20,10 +20,10 @@ import java.util.UUID;
  */
 final class GoldenLevel15Features {
 
-    static final UUID PARENT = new UUID(15, 1);
+    static final UUID PARENT_TIMELINE = new UUID(15, 1);
     static final UUID TIMELINE = new UUID(15, 2);
-    static final Duration WINDOW = Duration.ofDays(30);
-    static final String DAMAGE = "an object is missing";
+    static final Duration RESTORE_WINDOW = Duration.ofDays(30);
+    static final String CORRUPTION_TEXT = "an object is missing";
 
     private static final long SKIPPED_INDEXES = 1L << 20;
 
@@ -40,22 +40,22 @@ final class GoldenLevel15Features {
         await().atMost(Duration.ofSeconds(60))
                 .until(() -> cluster.broker(cluster.awaitLeader()).hasAllFeatures());
         UUID group = cluster.broker(1).node().status().groupUuid().orElseThrow();
-        writer.commit(new MarkRestored(GoldenWriter.now(), SKIPPED_INDEXES, Optional.of(PARENT)));
-        writer.commit(new ConfigureBackup(GoldenWriter.now(), ConfigureBackup.Action.ALTER, WINDOW));
+        writer.commit(new MarkRestored(GoldenWriter.now(), SKIPPED_INDEXES, Optional.of(PARENT_TIMELINE)));
+        writer.commit(new ConfigureBackup(GoldenWriter.now(), ConfigureBackup.Action.ALTER, RESTORE_WINDOW));
         writer.commit(new BeginBackupTimeline(GoldenWriter.now(), new BackupTimeline(TIMELINE, group, 0), 0));
     }
 
     /** Returns the ticket of a delayed message in the state. After {@link #restore}, clients see another one. */
-    static long storedTicket(Optional<String> recallHandle) {
+    static long storedPendingMessageTicket(Optional<String> recallHandle) {
         return recallHandle.flatMap(RecallHandle::decode).orElseThrow().ticket()
                 - PendingMessage.ticket(SKIPPED_INDEXES, 0);
     }
 
     /** Closes the gap, and leaves a failed verification. */
-    void store() throws Exception {
+    void writeSampleData() throws Exception {
         long now = GoldenWriter.now();
         long index = cluster.broker(cluster.awaitLeader()).node().status().appliedIndex();
         writer.commit(new RecordBackupProgress(
-                now, TIMELINE, false, new BackupProgress(9, index, now, index, now, now, 4096, now, DAMAGE)));
+                now, TIMELINE, false, new BackupProgress(9, index, now, index, now, now, 4096, now, CORRUPTION_TEXT)));
     }
 }

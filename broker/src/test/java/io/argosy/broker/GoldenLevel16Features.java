@@ -39,7 +39,7 @@ final class GoldenLevel16Features {
      *
      * @return the command that releases the first of them, to be committed after that trim
      */
-    ReleaseSavedMessages store() throws Exception {
+    ReleaseSavedMessages writeSampleData() throws Exception {
         writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
         int leader = cluster.awaitLeader();
         AlterTopicRequest reserve = AlterTopicRequest.newBuilder()

@@ -30,7 +30,7 @@ final class GoldenLevel17Features {
     }
 
     /** Leaves two of three messages unread. Call it before the writer's first trim, which deletes them. */
-    void leaveUnread() throws Exception {
+    void leaveMessagesUnread() throws Exception {
         writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
@@ -42,14 +42,15 @@ final class GoldenLevel17Features {
     }
 
     /** Moves the consumer group past the deleted messages, and marks a delayed message as lost. */
-    void store() throws Exception {
+    void writeSampleData() throws Exception {
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             commitOffset(client, 3);
             var receipt = producer.send(Message.builder(TOPIC, "lost".getBytes(UTF_8))
                     .deliverAfter(Duration.ofDays(1))
                     .build());
-            long index = PendingMessage.logIndexOf(GoldenLevel15Features.storedTicket(receipt.recallHandle()));
+            long index =
+                    PendingMessage.logIndexOf(GoldenLevel15Features.storedPendingMessageTicket(receipt.recallHandle()));
             writer.commit(new MarkLost(GoldenWriter.now(), index, index));
         }
     }

@@ -78,7 +78,7 @@ final class GoldenWriter {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int KILL_EXIT_CODE = 137;
-    private static final String EXPECTED = "expected";
+    private static final String EXPECTED_OUTPUT_DIR = "expected";
     private static final String ACKED_FILE = "acked.txt";
 
     /** Of the machine that wrote the folders, as it called the time since its start. */
@@ -86,7 +86,7 @@ final class GoldenWriter {
 
     private final LocalCluster cluster;
     private final Path directory;
-    private final List<String> acked = new ArrayList<>();
+    private final List<String> ackedMessages = new ArrayList<>();
 
     private GoldenWriter(LocalCluster cluster, Path directory) {
         this.cluster = cluster;
@@ -126,7 +126,7 @@ final class GoldenWriter {
         if (group.waitFor() != KILL_EXIT_CODE) {
             throw new IllegalStateException("the group ended with " + group.exitValue());
         }
-        pack(directory, flush, withBackup, target);
+        writeZip(directory, flush, withBackup, target);
         System.out.println("wrote " + target + ", " + Files.size(target) + " bytes, from " + directory);
         System.exit(0);
     }
@@ -148,18 +148,18 @@ final class GoldenWriter {
         if (features) {
             await().until(() -> cluster.awaitLeader() == 2);
             // Search files need 8 MiB of messages, which cannot be compressed once the backup has encrypted them.
-            newer.store(!withBackup);
-            level10.store();
-            new GoldenLevel13Features(writer, cluster).store();
-            new GoldenLevel14Features(writer, cluster).store();
-            new GoldenLevel17Features(writer, cluster).store();
-            level15.store();
+            newer.writeSampleData(!withBackup);
+            level10.writeSampleData();
+            new GoldenLevel13Features(writer, cluster).writeSampleData();
+            new GoldenLevel14Features(writer, cluster).writeSampleData();
+            new GoldenLevel17Features(writer, cluster).writeSampleData();
+            level15.writeSampleData();
         }
         if (flush == FlushMode.FSYNC) {
             writer.causeTruncation(disk);
             writer.consume();
             cluster.stopBroker(1);
-            writer.messages("late", 5, Compression.ZSTD);
+            writer.sendCompactBatches("late", 5, Compression.ZSTD);
             if (features) {
                 level10.leaveLeasesInFlight();
                 newer.enableAccessControl();
@@ -168,14 +168,14 @@ final class GoldenWriter {
             writer.consume();
             writer.trimFiles(disk);
             writer.consume(); // after what was trimmed
-            Files.write(directory.resolve(ACKED_FILE), writer.acked);
+            Files.write(directory.resolve(ACKED_FILE), writer.ackedMessages);
             cluster.stopBroker(1);
             cluster.startBroker(3, new GoldenDisk(true));
             Thread.sleep(TIMEOUT.toMillis()); // dies when it has taken over the snapshot
             throw new IllegalStateException("replica 3 asked for no snapshot");
         }
         awaitConvergence(cluster, 2, 3);
-        Files.write(directory.resolve(ACKED_FILE), writer.acked);
+        Files.write(directory.resolve(ACKED_FILE), writer.ackedMessages);
         Runtime.getRuntime().halt(KILL_EXIT_CODE);
     }
 
@@ -184,11 +184,11 @@ final class GoldenWriter {
         commit(new CreateTopic(now(), "gone", 3, LONG_RETENTION));
         commit(new CreateTopic(now(), RocketMqGrpcOrders.TOPIC, 4, LONG_RETENTION));
         Optional<Command> release =
-                features ? Optional.of(new GoldenLevel16Features(this, cluster).store()) : Optional.empty();
+                features ? Optional.of(new GoldenLevel16Features(this, cluster).writeSampleData()) : Optional.empty();
         if (features) {
-            new GoldenLevel17Features(this, cluster).leaveUnread();
+            new GoldenLevel17Features(this, cluster).leaveMessagesUnread();
         }
-        messages("early", 10, Compression.LZ4);
+        sendCompactBatches("early", 10, Compression.LZ4);
         commit(new DeleteTopic(now(), "gone"));
         commit(new TrimLog(now(), cluster.broker(1).node().status().appliedIndex() - 4));
         if (release.isPresent()) {
@@ -225,7 +225,7 @@ final class GoldenWriter {
     }
 
     /** Of our own client: compact batches, with all that a message can have. */
-    private void messages(String name, int count, Compression compression) {
+    private void sendCompactBatches(String name, int count, Compression compression) {
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().compression(compression).build()) {
             for (int i = 0; i < count; i++) {
@@ -258,7 +258,7 @@ final class GoldenWriter {
                 for (int i = 0; i < received.size(); i++) {
                     if (i % 3 != 0) {
                         consumer.ack(received.get(i));
-                        acked.add(new String(received.get(i).body(), UTF_8));
+                        ackedMessages.add(new String(received.get(i).body(), UTF_8));
                     }
                 }
                 consumer.changeInvisible(received.get(0), Duration.ofSeconds(20));
@@ -292,7 +292,7 @@ final class GoldenWriter {
         cluster.stopBroker(alone);
         others.forEach(id -> cluster.startBroker(id, disk));
         cluster.awaitLeader();
-        messages("middle", 6, Compression.NONE);
+        sendCompactBatches("middle", 6, Compression.NONE);
         cluster.startBroker(alone, disk);
         awaitConvergence(cluster, 1, 2, 3);
         if (!hasTruncationRecord(LocalCluster.dataDir(directory, alone))) {
@@ -325,7 +325,7 @@ final class GoldenWriter {
             }
         }
         commit(new TrimLog(now(), cluster.broker(1).node().status().appliedIndex() - 1));
-        messages("kept", 4, Compression.ZSTD);
+        sendCompactBatches("kept", 4, Compression.ZSTD);
         sendOrders(ORDERS);
         for (int id = 1; id <= 2; id++) {
             cluster.stopBroker(id); // flushes the state, and with that the log may go
@@ -415,14 +415,14 @@ final class GoldenWriter {
         return copy;
     }
 
-    private static void pack(Path directory, FlushMode flush, boolean withBackup, Path target) throws Exception {
+    private static void writeZip(Path directory, FlushMode flush, boolean withBackup, Path target) throws Exception {
         Path copy = copyOf(directory);
         Map<String, List<String>> expected = new TreeMap<>();
         expected.put("acked", Files.readAllLines(directory.resolve(ACKED_FILE)));
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(copy, id), storage(flush))) {
                 expected.put("log-" + id, replica.log());
-                expected.put("rows-" + id, replica.rows());
+                expected.put("rows-" + id, replica.dumpStoreRows());
                 expected.put("view-" + id, replica.dumpState());
                 if (id == 2 && flush == FlushMode.FSYNC) {
                     expected.put("replayed", replayedRows(replica.entries()));
@@ -434,7 +434,7 @@ final class GoldenWriter {
             backup.write(copyOf(directory));
             Path restored = backup.restore(Instant.ofEpochMilli(now()));
             try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(restored, 1), storage(flush))) {
-                expected.put("rows-restored", replica.rows());
+                expected.put("rows-restored", replica.dumpStoreRows());
             }
         }
         try (OutputStream out = Files.newOutputStream(target);
@@ -445,7 +445,7 @@ final class GoldenWriter {
                 Files.copy(file, zip);
             }
             for (Map.Entry<String, List<String>> text : expected.entrySet()) {
-                zip.putNextEntry(new ZipEntry(EXPECTED + "/" + text.getKey() + ".txt"));
+                zip.putNextEntry(new ZipEntry(EXPECTED_OUTPUT_DIR + "/" + text.getKey() + ".txt"));
                 zip.write((String.join("\n", text.getValue()) + "\n").getBytes(UTF_8));
             }
         }
@@ -456,11 +456,11 @@ final class GoldenWriter {
         InMemoryStateStore store = new InMemoryStateStore();
         ReplicatedState replicated = ReplicatedState.of(store);
         entries.forEach(entry -> replicated.machine().apply(List.of(entry)));
-        return StoppedReplica.rows(store);
+        return StoppedReplica.dumpStoreRows(store);
     }
 
-    static List<String> expected(Path directory, String name) throws IOException {
-        return Files.readAllLines(directory.resolve(EXPECTED).resolve(name + ".txt"), UTF_8);
+    static List<String> readExpectedLines(Path directory, String name) throws IOException {
+        return Files.readAllLines(directory.resolve(EXPECTED_OUTPUT_DIR).resolve(name + ".txt"), UTF_8);
     }
 
     /** Returns the files of the replicas and the backup, without RocksDB's library, locks and logs. */

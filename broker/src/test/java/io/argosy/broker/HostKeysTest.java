@@ -42,7 +42,7 @@ final class HostKeysTest {
     }
 
     @Test
-    void entryWithAPortSetsTheListenPortsThatAreNotConfigured() {
+    void hostEntryWithAPortSetsTheListenPortsThatAreNotConfigured() {
         BrokerConfig config = config("hosts: ['127.0.0.1:2000', '127.0.0.1:2010']\nself: 2\nadmin.port: 7\n");
 
         assertThat(config.replicas()).containsEntry(2, addresses("127.0.0.1", 2010));
@@ -53,7 +53,7 @@ final class HostKeysTest {
     }
 
     @Test
-    void portKeysApplyToEveryEntryWithoutAPort() {
+    void portSettingsApplyToEveryHostEntryWithoutAPort() {
         BrokerConfig config = config(THREE_HOSTS + "self: 1\nclient.port: 50\npeer.port: 51\nadmin.port: 52\n");
 
         assertThat(config.replicas()).containsEntry(3, addresses("mq3", 50));

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class HostListClusterTest {
 
     private final List<Integer> ports =
-            Stream.generate(HostListClusterTest::fourFreePorts).limit(4).toList();
+            Stream.generate(HostListClusterTest::firstOfFourFreePorts).limit(4).toList();
     private final Instant bootstrapAt = Instant.now();
     private final Map<Integer, BrokerSupervisor> runningBrokers = new TreeMap<>();
     private final List<Throwable> fatalErrors = new CopyOnWriteArrayList<>();
@@ -124,7 +124,7 @@ final class HostListClusterTest {
 
     @Test
     @LongRun
-    void individuallyConfiguredReplicasSwitchToHostsInARollingRestart() {
+    void individuallyConfiguredReplicasSwitchToAHostListInARollingRestart() {
         for (int id = 1; id <= 3; id++) {
             start(id, individualConfig(id));
         }
@@ -193,7 +193,7 @@ final class HostListClusterTest {
     }
 
     private ResolvedConfig config(String directory, List<String> members, String... others) {
-        ElectionTiming timing = ElectionTiming.relaxed(3);
+        ElectionTiming timing = ElectionTiming.withLongTestTimeouts(3);
         List<String> flags = new ArrayList<>(List.of(
                 "dataDir=" + dir.resolve(directory),
                 "secretFile=" + dir.resolve("secret"),
@@ -251,7 +251,7 @@ final class HostListClusterTest {
                         .contains(text));
     }
 
-    private static int fourFreePorts() {
+    private static int firstOfFourFreePorts() {
         int first = FreePort.address().getPort();
         int count = 1;
         while (count < 4) {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class JsonLogsTest {
 
     private static final String CLIENT_TEXT = "\"quoted\" \\ \n\u001b[2J \u2028 订单 \uD83D\uDE00";
-    private static final Gson STRICT =
+    private static final Gson STRICT_GSON =
             new GsonBuilder().setStrictness(Strictness.STRICT).create();
 
     @TempDir
@@ -93,7 +93,9 @@ final class JsonLogsTest {
     }
 
     private static List<Event> parse(String output) {
-        return output.lines().map(line -> STRICT.fromJson(line, Event.class)).toList();
+        return output.lines()
+                .map(line -> STRICT_GSON.fromJson(line, Event.class))
+                .toList();
     }
 
     /** Returns the standard output and standard error of a process that runs in an ASCII locale. */

@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
-import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.CallContext;
@@ -70,7 +70,7 @@ public final class LeaderFixture {
     public final QueueIndex queues;
     public final PublishApplier publishApplier;
     public final CompactBatchApplier compact;
-    public final ConsumerGroupTable progress;
+    public final ConsumerGroupTable groupTable;
     public final ConditionalEnqueueApplier enqueueApplier;
     public final PendingMessageTable pendingTable;
     public final PendingMessageReader pendingReader;
@@ -84,8 +84,8 @@ public final class LeaderFixture {
     /** Set before the first message. */
     public AutoCreate autoCreate = AutoCreate.DEFAULT;
 
-    public WriteGate gate = OPEN_GATE;
-    private Optional<SendHandler> call = Optional.empty();
+    public WriteGate gate = OPEN_WRITE_GATE;
+    private Optional<SendHandler> sendHandler = Optional.empty();
     public String language = "JAVA";
     public String userAgent = "grpc-java-netty/1.0";
     /** Whose client sends; empty if it has no access key. */
@@ -104,7 +104,7 @@ public final class LeaderFixture {
         queues = state.queues();
         publishApplier = state.publishApplier();
         compact = state.compact();
-        progress = state.progress();
+        groupTable = state.consumerGroups();
         enqueueApplier = state.enqueueApplier();
         pendingTable = state.pending();
         machine = state.machine();
@@ -122,7 +122,7 @@ public final class LeaderFixture {
                 messageLog,
                 state,
                 proposer,
-                reserves(capacity, group -> false),
+                reserveAllocator(capacity, group -> false),
                 beforeTrim,
                 copier(),
                 RetentionConfig.of(capacity, segmentBytes),
@@ -147,14 +147,14 @@ public final class LeaderFixture {
     }
 
     /** Returns the allocator of the reserve pool for a log of the given capacity. */
-    public ReserveAllocator reserves(LogCapacity capacity, Predicate<String> expired) {
+    public ReserveAllocator reserveAllocator(LogCapacity capacity, Predicate<String> expired) {
         return new ReserveAllocator(
                 raft,
                 state,
                 new TopicBacklogs(state, expired, () -> 0),
                 capacity,
-                state.saved()::bytesOf,
-                state.saved()::totalBytes);
+                state.savedMessages()::bytesOf,
+                state.savedMessages()::totalBytes);
     }
 
     public long commit(Command command) {
@@ -177,14 +177,15 @@ public final class LeaderFixture {
     /** Sends without asking for an answer yet. */
     public Response startSend(ByteString request) {
         Response response = new Response();
-        if (call.isEmpty()) {
-            call = Optional.of(new SendHandler(new MessagePublisher(
+        if (sendHandler.isEmpty()) {
+            sendHandler = Optional.of(new SendHandler(new MessagePublisher(
                     proposer,
                     topicResolver(proposer, topics, autoCreate, gate(), clock),
                     new DelayedMessageAdmission("g1", features, pendingTable, () -> true, any -> Optional.empty()),
                     clock)));
         }
-        call.get()
+        sendHandler
+                .get()
                 .handle(
                         new CallContext(
                                 CLIENT, new AuthenticationResult(user, ""), "", language, "5.0.7", "", userAgent, 0, 0),
@@ -197,12 +198,12 @@ public final class LeaderFixture {
     public static WriteGate gateRejecting(String topic, String reason) {
         return new WriteGate() {
             @Override
-            public Optional<String> closed() {
+            public Optional<String> rejectionReason() {
                 return Optional.empty();
             }
 
             @Override
-            public Optional<String> closed(TopicView to) {
+            public Optional<String> rejectionReason(TopicView to) {
                 return to.name().equals(topic) ? Optional.of(reason) : Optional.empty();
             }
         };
@@ -212,18 +213,18 @@ public final class LeaderFixture {
     private WriteGate gate() {
         return new WriteGate() {
             @Override
-            public Optional<String> closed() {
-                return gate.closed();
+            public Optional<String> rejectionReason() {
+                return gate.rejectionReason();
             }
 
             @Override
-            public Optional<String> closed(TopicView topic) {
-                return gate.closed(topic);
+            public Optional<String> rejectionReason(TopicView topic) {
+                return gate.rejectionReason(topic);
             }
 
             @Override
-            public void respond(int topicId, int sizeBytes, Runnable response) {
-                gate.respond(topicId, sizeBytes, response);
+            public void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
+                gate.respondWithThrottling(topicId, sizeBytes, response);
             }
         };
     }
@@ -239,7 +240,7 @@ public final class LeaderFixture {
 
     /** Everything that can be read from the queue. */
     public List<StoredMessage> messages(int topicId, int queueId) {
-        QueueReader reader = new QueueReader(messageLog, topics, state.saved());
+        QueueReader reader = new QueueReader(messageLog, topics, state.savedMessages());
         return reader.read(topicId, queueId, queues.locate(topicId, queueId, 0, Integer.MAX_VALUE), Long.MAX_VALUE)
                 .join();
     }
@@ -280,7 +281,7 @@ public final class LeaderFixture {
         }
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return false;
         }
 

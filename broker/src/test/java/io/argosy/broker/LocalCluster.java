@@ -237,7 +237,8 @@ final class LocalCluster implements AutoCloseable {
                         dataDir(directory, id),
                         secretFile,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(new BrokerConfig.Raft(RaftConfig.ElectionTiming.relaxed(addresses.size()), limits, storage));
+                .withRaft(new BrokerConfig.Raft(
+                        RaftConfig.ElectionTiming.withLongTestTimeouts(addresses.size()), limits, storage));
     }
 
     /** Advances the clock of messages, leases and transactions. */
@@ -324,7 +325,7 @@ final class LocalCluster implements AutoCloseable {
         AtomicReference<List<ReplicaState>> states = new AtomicReference<>(List.of());
         await().atMost(TIMEOUT).untilAsserted(() -> {
             List<ReplicaState> now = group.stream().map(Broker::replicaState).toList();
-            assertThat(ClusterReadiness.problem(now, namesrv.clientAddress(), featureLevelMin))
+            assertThat(ClusterReadiness.notReadyReason(now, namesrv.clientAddress(), featureLevelMin))
                     .isEmpty();
             states.set(now);
         });

@@ -75,8 +75,8 @@ final class OpenToTest {
     void start() throws Exception {
         server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
         port = server.channel(server.broker.clientAddress());
-        await().until(() -> outcome(port, SEND, STRANGER, false).equals(ALLOWED));
-        assertThat(outcome(port, SEND, TestUser.WRITER, true))
+        await().until(() -> callOutcome(port, SEND, STRANGER, false).equals(ALLOWED));
+        assertThat(callOutcome(port, SEND, TestUser.WRITER, true))
                 .as("before there is any user")
                 .isEqualTo(DENIED);
     }
@@ -97,18 +97,18 @@ final class OpenToTest {
         ClusterSettings settings = AccessSettings.withUsers(server.secret, RpcAuthorizationMatrixTest.SECRET, users)
                 .setAccess(mode)
                 .build();
-        ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
-        assertOk(server.admin().replaceSettings(request).getStatus());
-        assertThat(server.admin()
+        ReplaceSettingsRequest request = AccessSettings.replaceRequest(settings, ++version);
+        assertOk(server.adminChannel().replaceSettings(request).getStatus());
+        assertThat(server.adminChannel()
                         .describeSettings(DescribeSettingsRequest.getDefaultInstance())
                         .getTable())
                 .isEqualTo(request.getTable());
     }
 
-    private String outcome(ManagedChannel channel, MethodDescriptor<?, ?> method, TestUser who, boolean elsewhere) {
+    private String callOutcome(ManagedChannel channel, MethodDescriptor<?, ?> method, TestUser who, boolean elsewhere) {
         Metadata headers = RpcAuthorizationMatrixTest.headers(who);
         headers.put(ClientHeaders.REMOTE, Boolean.toString(elsewhere));
-        return outcome(channel, method, headers);
+        return callOutcome(channel, method, headers);
     }
 
     /** A client on this machine, without a key. It has an id of its own: servers remember the ids that they refused. */
@@ -118,8 +118,8 @@ final class OpenToTest {
         return headers;
     }
 
-    private String outcome(ManagedChannel channel, MethodDescriptor<?, ?> method, Metadata headers) {
-        return RpcAuthorizationMatrixTest.outcome(
+    private String callOutcome(ManagedChannel channel, MethodDescriptor<?, ?> method, Metadata headers) {
+        return RpcAuthorizationMatrixTest.authorizationOutcome(
                 channel,
                 method,
                 Objects.requireNonNull(rows.get(method.getFullMethodName())).request(),
@@ -136,22 +136,22 @@ final class OpenToTest {
     }
 
     @Test
-    void everyRpcRequiresAUserOnlyFromRemoteClients() throws Exception {
+    void everyRpcRequiresAuthenticationOnlyFromRemoteClients() throws Exception {
         List<MethodDescriptor<?, ?>> rpcs = guardedRpcs();
         List<String> wrong = new ArrayList<>();
         for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG)) {
             setAccessMode(mode);
             for (MethodDescriptor<?, ?> rpc : rpcs) {
                 List<String> responses = List.of(
-                        outcome(port, rpc, localClientHeaders()),
-                        outcome(port, rpc, STRANGER, true),
-                        outcome(port, rpc, TestUser.FORGER, true),
-                        outcome(port, rpc, WITHOUT_RIGHTS, true));
+                        callOutcome(port, rpc, localClientHeaders()),
+                        callOutcome(port, rpc, STRANGER, true),
+                        callOutcome(port, rpc, TestUser.FORGER, true),
+                        callOutcome(port, rpc, WITHOUT_RIGHTS, true));
                 if (!responses.equals(List.of(ALLOWED, DENIED, DENIED, ALLOWED))) {
                     wrong.add(mode + " " + rpc.getFullMethodName() + " " + responses);
                 }
             }
-            assertThat(RpcAuthorizationMatrixTest.outcome(
+            assertThat(RpcAuthorizationMatrixTest.authorizationOutcome(
                             port,
                             AdminGrpc.getListTopicsMethod(),
                             ListTopicsRequest.getDefaultInstance(),
@@ -165,15 +165,15 @@ final class OpenToTest {
 
     /** Its calls come from this machine, on one connection for all of its clients. */
     @Test
-    void localNameServerDoesNotBypassTheUserRequirement() {
+    void localNameServerDoesNotBypassAuthentication() {
         ManagedChannel namesrv = server.channel(server.namesrv.clientAddress());
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         setAccessMode(AccessMode.ACCESS_MODE_OFF);
 
-        await().until(() -> outcome(namesrv, receive, STRANGER, true).equals(DENIED));
-        assertThat(outcome(namesrv, receive, STRANGER, false)).isEqualTo(ALLOWED);
-        assertThat(outcome(namesrv, receive, STRANGER, true)).isEqualTo(DENIED);
-        assertThat(outcome(namesrv, receive, WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED);
+        await().until(() -> callOutcome(namesrv, receive, STRANGER, true).equals(DENIED));
+        assertThat(callOutcome(namesrv, receive, STRANGER, false)).isEqualTo(ALLOWED);
+        assertThat(callOutcome(namesrv, receive, STRANGER, true)).isEqualTo(DENIED);
+        assertThat(callOutcome(namesrv, receive, WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED);
     }
 
     @Test
@@ -181,24 +181,26 @@ final class OpenToTest {
         Optional<InetAddress> other = NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
                 .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
-                .filter(OpenToTest::reachesLoopbackAsItself)
+                .filter(OpenToTest::keepsSourceAddressOnLoopback)
                 .findFirst();
         assumeTrue(other.isPresent(), "needs a second address");
         InetAddress from = other.orElseThrow();
         setAccessMode(AccessMode.ACCESS_MODE_OFF);
         ManagedChannel far = channelFrom(from, server.broker.clientAddress());
         try {
-            assertThat(outcome(far, SEND, STRANGER, false))
+            assertThat(callOutcome(far, SEND, STRANGER, false))
                     .as("it says that it is here")
                     .isEqualTo(DENIED);
-            assertThat(outcome(far, SEND, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
+            assertThat(callOutcome(far, SEND, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
         } finally {
             far.shutdownNow();
         }
-        assertThat(remotingRoute(server, InetAddress.getLoopbackAddress(), "")).contains("queueDatas");
-        assertThat(remotingRoute(server, from, "")).contains("this port needs a user", "argosy user create");
-        assertThat(remotingRoute(server, from, "guessed")).contains("this port needs a user", "with this secret");
-        assertThat(remotingRoute(server, from, RpcAuthorizationMatrixTest.SECRET))
+        assertThat(queryRouteOverRemoting(server, InetAddress.getLoopbackAddress(), ""))
+                .contains("queueDatas");
+        assertThat(queryRouteOverRemoting(server, from, "")).contains("this port needs a user", "argosy user create");
+        assertThat(queryRouteOverRemoting(server, from, "guessed"))
+                .contains("this port needs a user", "with this secret");
+        assertThat(queryRouteOverRemoting(server, from, RpcAuthorizationMatrixTest.SECRET))
                 .contains("queueDatas");
     }
 
@@ -207,23 +209,24 @@ final class OpenToTest {
     void enabledAccessControlExemptsNoSourceAddress(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker strict = new FileConfiguredBroker(directory, "client.openTo: users")) {
             ManagedChannel local = strict.channel(strict.broker.clientAddress());
-            assertThat(outcome(local, SEND, localClientHeaders()))
+            assertThat(callOutcome(local, SEND, localClientHeaders()))
                     .as("before there is any user")
                     .isEqualTo(DENIED);
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
                 setAccessMode(strict, mode);
-                await().until(() -> outcome(local, SEND, WITHOUT_RIGHTS, false).equals(ALLOWED));
+                await().until(() ->
+                        callOutcome(local, SEND, WITHOUT_RIGHTS, false).equals(ALLOWED));
                 for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
                     assertThat(Stream.of(STRANGER, TestUser.FORGER, WITHOUT_RIGHTS)
-                                    .map(who -> outcome(local, rpc, who, false)))
+                                    .map(who -> callOutcome(local, rpc, who, false)))
                             .as("%s %s", mode, rpc.getFullMethodName())
                             .containsExactly(DENIED, DENIED, ALLOWED);
                 }
             }
-            assertNeedsUser(strict, InetAddress.getLoopbackAddress());
+            assertAuthenticationRequired(strict, InetAddress.getLoopbackAddress());
             InetAddress sidecar = InetAddress.getByAddress(new byte[] {127, 0, 0, 6});
-            if (reachesLoopbackAsItself(sidecar)) {
-                assertNeedsUser(strict, sidecar);
+            if (keepsSourceAddressOnLoopback(sidecar)) {
+                assertAuthenticationRequired(strict, sidecar);
             }
 
             setAccessMode(AccessMode.ACCESS_MODE_OFF);
@@ -232,19 +235,21 @@ final class OpenToTest {
         }
     }
 
-    private void assertNeedsUser(FileConfiguredBroker strict, InetAddress from) throws Exception {
+    private void assertAuthenticationRequired(FileConfiguredBroker strict, InetAddress from) throws Exception {
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         for (HostPort server : List.of(strict.broker.clientAddress(), strict.namesrv.clientAddress())) {
             ManagedChannel channel = channelFrom(from, server);
             try {
-                await().until(() -> outcome(channel, receive, STRANGER, false).equals(DENIED));
-                assertThat(outcome(channel, receive, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
+                await().until(() ->
+                        callOutcome(channel, receive, STRANGER, false).equals(DENIED));
+                assertThat(callOutcome(channel, receive, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
             } finally {
                 channel.shutdownNow();
             }
         }
-        assertThat(remotingRoute(strict, from, "")).contains("needs a user from all clients", "argosy user create");
-        assertThat(remotingRoute(strict, from, RpcAuthorizationMatrixTest.SECRET))
+        assertThat(queryRouteOverRemoting(strict, from, ""))
+                .contains("needs a user from all clients", "argosy user create");
+        assertThat(queryRouteOverRemoting(strict, from, RpcAuthorizationMatrixTest.SECRET))
                 .contains("queueDatas");
     }
 
@@ -259,7 +264,7 @@ final class OpenToTest {
     }
 
     private static ManagedChannel channelFrom(InetAddress from, HostPort to) {
-        return PeerEndpoints.channel(to.resolve(), 1 << 20)
+        return PeerEndpoints.channelBuilder(to.resolve(), 1 << 20)
                 .localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
                     @Override
                     public SocketAddress createSocketAddress(SocketAddress server, Attributes attributes) {
@@ -269,7 +274,7 @@ final class OpenToTest {
                 .build();
     }
 
-    private static boolean reachesLoopbackAsItself(InetAddress from) {
+    private static boolean keepsSourceAddressOnLoopback(InetAddress from) {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket client = new Socket()) {
             client.bind(new InetSocketAddress(from, 0));
@@ -283,13 +288,14 @@ final class OpenToTest {
     }
 
     /** @param secret empty for a client without a key */
-    private String remotingRoute(FileConfiguredBroker server, InetAddress from, String secret) throws Exception {
+    private String queryRouteOverRemoting(FileConfiguredBroker server, InetAddress from, String secret)
+            throws Exception {
         String user = secret.isEmpty() ? "" : WITHOUT_RIGHTS.name();
         InetSocketAddress to = server.broker.clientAddress().resolve();
         try (RemotingSocket socket =
                 new RemotingSocket(new Socket(to.getAddress(), to.getPort(), from, 0), user, secret)) {
             RemotingSocket.Received response = socket.call(105, Map.of("topic", ClientRequests.TOPIC.getName()), "");
-            return response.remark() + response.text();
+            return response.remark() + response.bodyText();
         }
     }
 }

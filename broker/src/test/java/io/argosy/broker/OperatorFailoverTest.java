@@ -53,15 +53,15 @@ class OperatorFailoverTest {
     private static AdminGrpc.AdminBlockingStub admin;
     private static int leader;
     private static int port;
-    private static int messageIds;
+    private static int messageIdCounter;
 
     private static Consumer pushConsumer;
-    private static Consumer broadcast;
+    private static Consumer broadcastConsumer;
     private static Consumer redirectedConsumer;
     private static Consumer recoveredConsumer;
     private static Consumer restartedConsumer;
     private static Consumer unaffectedConsumer;
-    private static Responses afterFailover;
+    private static Responses responsesAfterFailover;
 
     /** Its consumer group and its topic, which has one queue, have the same name. */
     private record Consumer(String name, RemotingSocket connection) {
@@ -83,7 +83,7 @@ class OperatorFailoverTest {
         }
 
         void join(String model) throws IOException {
-            ok(connection.call(HEARTBEAT, Map.of(), """
+            requireSuccess(connection.call(HEARTBEAT, Map.of(), """
                     {"clientID":"%s","consumerDataSet":[{"groupName":"%s","messageModel":"%s",
                     "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(name, name, model, name)));
             assertThat(bodiesFrom(0)).hasSize(2);
@@ -92,8 +92,8 @@ class OperatorFailoverTest {
         void createTopic(String... bodies) throws IOException {
             assertOk(admin.createTopic(createTopicRequest(name, 1)).getStatus());
             for (String body : bodies) {
-                String properties = RemotingSocket.properties(Map.of("UNIQ_KEY", "id-" + ++messageIds));
-                ok(connection.call(
+                String properties = RemotingSocket.properties(Map.of("UNIQ_KEY", "id-" + ++messageIdCounter));
+                requireSuccess(connection.call(
                         SEND_MESSAGE,
                         Map.of("producerGroup", "p", "topic", name, "queueId", "0", "properties", properties),
                         body));
@@ -114,19 +114,21 @@ class OperatorFailoverTest {
         }
 
         List<String> bodiesFrom(long offset) throws IOException {
-            return ok(pull(offset, 32)).messages().stream().map(Stored::body).toList();
+            return requireSuccess(pull(offset, 32)).messages().stream()
+                    .map(Stored::body)
+                    .toList();
         }
 
         void commit(long offset) throws IOException {
-            ok(request(COMMIT_OFFSET, Map.of("commitOffset", Long.toString(offset))));
+            requireSuccess(request(COMMIT_OFFSET, Map.of("commitOffset", Long.toString(offset))));
         }
 
         String committedOffset() throws IOException {
-            return ok(request(QUERY_OFFSET, Map.of())).field("offset");
+            return requireSuccess(request(QUERY_OFFSET, Map.of())).field("offset");
         }
 
         void stop() throws IOException {
-            ok(request(UNREGISTER, Map.of("clientID", name)));
+            requireSuccess(request(UNREGISTER, Map.of("clientID", name)));
         }
 
         private Received request(int code, Map<String, String> fields) throws IOException {
@@ -137,7 +139,8 @@ class OperatorFailoverTest {
     }
 
     /** The responses to the commands that running consumers would overwrite. */
-    private record Responses(AdminStatus seek, AdminStatus move, AdminStatus forget, AdminStatus delete) {
+    private record Responses(
+            AdminStatus seek, AdminStatus moveToDlq, AdminStatus deleteOffsets, AdminStatus deleteGroup) {
 
         static Responses runAdminCommands(String group) {
             return new Responses(
@@ -168,19 +171,19 @@ class OperatorFailoverTest {
         Consumer unseen = Consumer.start("unseen", "CLUSTERING");
         unseen.commit(2);
         pushConsumer = Consumer.start("push", "CLUSTERING");
-        broadcast = Consumer.start("broadcast", "BROADCASTING");
+        broadcastConsumer = Consumer.start("broadcast", "BROADCASTING");
         redirectedConsumer = Consumer.start("redirected", "CLUSTERING");
         recoveredConsumer = Consumer.start("recovered", "CLUSTERING");
         restartedConsumer = Consumer.start("restarted", "CLUSTERING");
         unaffectedConsumer = Consumer.start("untouched", "BROADCASTING");
         for (Consumer consumer :
-                List.of(pushConsumer, broadcast, redirectedConsumer, recoveredConsumer, restartedConsumer)) {
+                List.of(pushConsumer, broadcastConsumer, redirectedConsumer, recoveredConsumer, restartedConsumer)) {
             consumer.recreateTopic();
         }
         assertThat(redirectedConsumer.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
-        ok(redirectedConsumer.pull(0, 1));
+        requireSuccess(redirectedConsumer.pull(0, 1));
         assertThat(recoveredConsumer.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
-        ok(recoveredConsumer.pull(0, 1));
+        requireSuccess(recoveredConsumer.pull(0, 1));
         recoveredConsumer.commit(1);
 
         // The rejections end after the grace period, so a machine that stalls for that long repeats the failover.
@@ -190,7 +193,7 @@ class OperatorFailoverTest {
                     cluster.broker(leader).leader().metadataReplicator().isIdle());
             startNanos = System.nanoTime();
             transferLeadership();
-            afterFailover = Responses.runAdminCommands("unseen");
+            responsesAfterFailover = Responses.runAdminCommands("unseen");
         } while (System.nanoTime() - startNanos >= ClientRegistry.NEW_LEADER_GRACE.toNanos());
     }
 
@@ -221,12 +224,12 @@ class OperatorFailoverTest {
 
     @Test
     void broadcastConsumerOfARecreatedTopicContinuesAtItsFirstMessage() throws IOException {
-        Received stale = broadcast.pull(2, 32);
+        Received stale = broadcastConsumer.pull(2, 32);
 
         assertThat(stale.code()).isEqualTo(RETRY_AT_OFFSET);
         assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
-        assertThat(broadcast.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
-        assertThat(broadcast.bodiesFrom(2)).containsExactly("new2");
+        assertThat(broadcastConsumer.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
+        assertThat(broadcastConsumer.bodiesFrom(2)).containsExactly("new2");
     }
 
     @Test
@@ -254,11 +257,11 @@ class OperatorFailoverTest {
 
     @Test
     void offsetCommandsAreRejectedUntilTheNewLeaderKnowsTheRunningConsumers() {
-        assertRejected(afterFailover.seek, "run this command again in");
-        assertRejected(afterFailover.move, "run this command again in");
+        assertRejected(responsesAfterFailover.seek, "run this command again in");
+        assertRejected(responsesAfterFailover.moveToDlq, "run this command again in");
         // These two have another reason once the leader has seen the consumer.
-        assertRejected(afterFailover.forget, "consumers");
-        assertRejected(afterFailover.delete, "consumers");
+        assertRejected(responsesAfterFailover.deleteOffsets, "consumers");
+        assertRejected(responsesAfterFailover.deleteGroup, "consumers");
     }
 
     @Test
@@ -339,7 +342,7 @@ class OperatorFailoverTest {
         assertThat(status.getMessage()).contains(alternative);
     }
 
-    private static Received ok(Received reply) {
+    private static Received requireSuccess(Received reply) {
         assertThat(reply.code()).as(reply.remark()).isZero();
         return reply;
     }

@@ -66,7 +66,7 @@ final class PendingRetriesTest {
             Stored message = request(cluster, PULL_MESSAGE, Map.of("queueOffset", Integer.toString(offset)))
                     .messages()
                     .get(0);
-            String position = Long.toString(message.position());
+            String position = Long.toString(message.commitLogOffset());
             request(
                     cluster,
                     SEND_BACK,
@@ -99,7 +99,8 @@ final class PendingRetriesTest {
                             .setWaiting(waiting)
                             .setDue(due)
                             .build());
-            assertThat(ServedMetrics.text(cluster.broker(cluster.awaitLeader()).opsAddress()))
+            assertThat(ServedMetrics.scrape(
+                            cluster.broker(cluster.awaitLeader()).opsAddress()))
                     .contains(
                             "argosy_group_pending_retries{group=\"billing\"} " + (waiting + due) + ".0",
                             "argosy_group_retries_total{group=\"billing\"} 1.0");

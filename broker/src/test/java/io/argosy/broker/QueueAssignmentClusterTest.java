@@ -45,9 +45,9 @@ final class QueueAssignmentClusterTest {
     private Path directory;
 
     private final List<String> problems = new CopyOnWriteArrayList<>();
-    private final Map<QueueRef, Member> readers = new ConcurrentHashMap<>();
+    private final Map<QueueRef, Member> ownersByQueue = new ConcurrentHashMap<>();
     private final Set<String> receivedMessages = ConcurrentHashMap.newKeySet();
-    private final List<String> sent = new CopyOnWriteArrayList<>();
+    private final List<String> sentMessages = new CopyOnWriteArrayList<>();
 
     /** Polls on a thread of its own until it is closed. */
     private final class Member implements RebalanceListener, AutoCloseable {
@@ -55,7 +55,7 @@ final class QueueAssignmentClusterTest {
         private final String name;
         private final PullConsumer consumer;
         private final Thread thread;
-        private final AtomicInteger revoked = new AtomicInteger();
+        private final AtomicInteger revokedCount = new AtomicInteger();
         private volatile boolean closing;
 
         Member(ArgosyClient client, String name) {
@@ -70,7 +70,7 @@ final class QueueAssignmentClusterTest {
             try (consumer) {
                 while (!closing) {
                     for (ReceivedMessage message : consumer.poll(Duration.ofMillis(50))) {
-                        if (!equals(readers.get(message.queue()))) {
+                        if (!equals(ownersByQueue.get(message.queue()))) {
                             problems.add(name + " got a message of " + message.queue() + ", which is not its own");
                         }
                         receivedMessages.add(new String(message.body(), UTF_8));
@@ -84,7 +84,7 @@ final class QueueAssignmentClusterTest {
         @Override
         public void assigned(Set<QueueRef> queues) {
             for (QueueRef queue : queues) {
-                Member other = readers.putIfAbsent(queue, this);
+                Member other = ownersByQueue.putIfAbsent(queue, this);
                 if (other != null) {
                     problems.add(name + " got " + queue + " while " + other.name + " reads it");
                 }
@@ -93,12 +93,12 @@ final class QueueAssignmentClusterTest {
 
         @Override
         public void revoked(Set<QueueRef> queues) {
-            revoked.addAndGet(queues.size());
-            queues.forEach(queue -> readers.remove(queue, this));
+            revokedCount.addAndGet(queues.size());
+            queues.forEach(queue -> ownersByQueue.remove(queue, this));
         }
 
-        long count() {
-            return readers.values().stream().filter(this::equals).count();
+        long assignedQueueCount() {
+            return ownersByQueue.values().stream().filter(this::equals).count();
         }
 
         @Override
@@ -113,32 +113,37 @@ final class QueueAssignmentClusterTest {
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();
                 BackgroundSender sending = new BackgroundSender(client)) {
-            await().until(() -> !sent.isEmpty());
+            await().until(() -> !sentMessages.isEmpty());
             try (Member first = new Member(client, "first")) {
-                await().until(() -> first.count() == QUEUES);
+                await().until(() -> first.assignedQueueCount() == QUEUES);
                 try (Member second = new Member(client, "second")) {
-                    awaitCounts(first, 4, second, 4);
-                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(4);
+                    awaitAssignedQueueCounts(first, 4, second, 4);
+                    assertThat(first.revokedCount.get() + second.revokedCount.get())
+                            .isEqualTo(4);
 
                     // They lose no more than the third gets, and get that back.
                     try (Member third = new Member(client, "third")) {
-                        await().until(() -> third.count() == 2 && readers.size() == QUEUES);
+                        await().until(() -> third.assignedQueueCount() == 2 && ownersByQueue.size() == QUEUES);
                     }
-                    awaitCounts(first, 4, second, 4);
-                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(6);
+                    awaitAssignedQueueCounts(first, 4, second, 4);
+                    assertThat(first.revokedCount.get() + second.revokedCount.get())
+                            .isEqualTo(6);
 
-                    takeQueuesAndFallSilent(cluster.broker(cluster.awaitLeader()));
-                    awaitCounts(first, 4, second, 4);
-                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(8);
+                    acquireQueuesAndStopResponding(cluster.broker(cluster.awaitLeader()));
+                    awaitAssignedQueueCounts(first, 4, second, 4);
+                    assertThat(first.revokedCount.get() + second.revokedCount.get())
+                            .isEqualTo(8);
 
-                    int sentBefore = sent.size();
+                    int sentBefore = sentMessages.size();
                     cluster.stopBroker(cluster.awaitLeader());
-                    await().until(() -> sent.size() > sentBefore + 100 && receivedMessages.containsAll(sent));
-                    assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(8);
+                    await().until(() ->
+                            sentMessages.size() > sentBefore + 100 && receivedMessages.containsAll(sentMessages));
+                    assertThat(first.revokedCount.get() + second.revokedCount.get())
+                            .isEqualTo(8);
                 }
-                await().until(() -> first.count() == QUEUES);
+                await().until(() -> first.assignedQueueCount() == QUEUES);
                 sending.stop();
-                await().until(() -> receivedMessages.containsAll(sent));
+                await().until(() -> receivedMessages.containsAll(sentMessages));
             }
         }
         assertThat(problems).isEmpty();
@@ -148,12 +153,13 @@ final class QueueAssignmentClusterTest {
         await().until(() -> !thread.isAlive());
     }
 
-    private void awaitCounts(Member first, int queuesOfFirst, Member second, int queuesOfSecond) {
-        await().until(() -> first.count() == queuesOfFirst && second.count() == queuesOfSecond);
+    private void awaitAssignedQueueCounts(Member first, int queuesOfFirst, Member second, int queuesOfSecond) {
+        await().until(() ->
+                first.assignedQueueCount() == queuesOfFirst && second.assignedQueueCount() == queuesOfSecond);
     }
 
     /** Acts as a partitioned member: the others must release queues for it, and it sends nothing more. */
-    private static void takeQueuesAndFallSilent(Broker broker) throws InterruptedException {
+    private static void acquireQueuesAndStopResponding(Broker broker) throws InterruptedException {
         ManagedChannel channel = ManagedChannelBuilder.forAddress(
                         broker.clientAddress().host(), broker.clientAddress().port())
                 .usePlaintext()
@@ -200,7 +206,7 @@ final class QueueAssignmentClusterTest {
                 producer.send(Message.builder(TOPIC, body.getBytes(UTF_8))
                         .queueIndex(i % QUEUES)
                         .build());
-                sent.add(body);
+                sentMessages.add(body);
                 LockSupport.parkNanos(5_000_000); // Others need the machine too.
             }
         }

@@ -77,7 +77,7 @@ class QuotasTest {
         return cluster.clientBuilder().accessKey(user, SECRET).build();
     }
 
-    private static double count(String what, String user, String quota) throws Exception {
+    private static double readQuotaMetric(String what, String user, String quota) throws Exception {
         URI metrics = URI.create("http://" + cluster.broker(1).opsAddress() + "/metrics");
         String series = "argosy_user_" + what + "_total{quota=\"" + quota + "\",user=\"" + user + "\"} ";
         return HTTP.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString())
@@ -114,8 +114,8 @@ class QuotasTest {
                 ArgosyClient batches = client("noisy")) {
             // Five messages use up the quota, the sixth exceeds it, and the seventh waits.
             noisy.send(many, 0, 7);
-            assertThat(count("slowed", "noisy", "messages-in")).isEqualTo(1);
-            assertThat(count("refused", "noisy", "messages-in")).isZero();
+            assertThat(readQuotaMetric("slowed", "noisy", "messages-in")).isEqualTo(1);
+            assertThat(readQuotaMetric("refused", "noisy", "messages-in")).isZero();
 
             // After this batch, a send would have to wait beyond its deadline.
             CLOCK.advance(Duration.ofSeconds(1));
@@ -125,9 +125,9 @@ class QuotasTest {
 
             assertThatThrownBy(rejected::get)
                     .hasStackTraceContaining("user 'noisy' has used up its quota messages-in: 5 a second");
-            assertThat(count("refused", "noisy", "messages-in")).isPositive();
-            assertThat(count("slowed", "quiet", "messages-in")).isZero();
-            assertThat(count("refused", "quiet", "messages-in")).isZero();
+            assertThat(readQuotaMetric("refused", "noisy", "messages-in")).isPositive();
+            assertThat(readQuotaMetric("slowed", "quiet", "messages-in")).isZero();
+            assertThat(readQuotaMetric("refused", "quiet", "messages-in")).isZero();
         }
     }
 
@@ -138,12 +138,12 @@ class QuotasTest {
                 PullConsumer consumer = client.pullConsumer("pullers").build()) {
             sendBatch(client, "streamed", 25);
             CompletableFuture<SendReceipt> held = producer.sendAsync(message("streamed"));
-            await().until(() -> count("slowed", "streams", "messages-in") == 1);
+            await().until(() -> readQuotaMetric("slowed", "streams", "messages-in") == 1);
             consumer.assignTopic("streamed");
             List<Object> read = new ArrayList<>();
             await().until(() -> {
                 read.addAll(consumer.poll(Duration.ofMillis(100)));
-                return count("slowed", "streams", "messages-out") > 0;
+                return readQuotaMetric("slowed", "streams", "messages-out") > 0;
             });
             assertThat(held).isNotDone();
 
@@ -156,7 +156,7 @@ class QuotasTest {
                         .as("the first message, the batch and the held message")
                         .hasSize(27);
             });
-            assertThat(count("refused", "streams", "messages-in")).isZero();
+            assertThat(readQuotaMetric("refused", "streams", "messages-in")).isZero();
         }
     }
 
@@ -169,11 +169,11 @@ class QuotasTest {
                 var producer = client.producer().build()) {
             sendBatch(client, RocketMqGrpcOrders.TOPIC, 9); // Exhausts the quota for 800 ms.
             CompletableFuture<SendReceipt> held = producer.sendAsync(message(RocketMqGrpcOrders.TOPIC));
-            await().until(() -> count("slowed", "eager", "messages-in") == 1);
-            assertThat(count("refused", "eager", "messages-in")).isZero();
+            await().until(() -> readQuotaMetric("slowed", "eager", "messages-in") == 1);
+            assertThat(readQuotaMetric("refused", "eager", "messages-in")).isZero();
 
             CLOCK.advance(THROTTLE_TIMEOUT);
-            await().until(() -> count("refused", "eager", "messages-in") == 1);
+            await().until(() -> readQuotaMetric("refused", "eager", "messages-in") == 1);
             assertThat(held).isNotDone();
 
             CLOCK.advance(THROTTLE_TIMEOUT);

@@ -54,7 +54,7 @@ final class RecordedAlertsTest {
             ports.put("namesrv", cluster.namesrv().opsAddress());
             await().until(() -> exportsMetric(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
             record(series, ports);
-            well = series.seconds();
+            well = series.lastSampleSeconds();
 
             assertOk(admin.buryMessage(BuryMessageRequest.newBuilder()
                             .setGroup("readers")
@@ -78,10 +78,10 @@ final class RecordedAlertsTest {
                 directory.resolve("recorded.test.yaml"),
                 "rule_files: [" + AlertRules.DIRECTORY.resolve("alerts.yaml").toAbsolutePath() + "]\n"
                         + "evaluation_interval: 15s\ntests:\n  - interval: " + RecordedSeries.INTERVAL_SECONDS
-                        + "s\n    input_series:\n" + series.yaml() + "    alert_rule_test:\n"
-                        + RecordedSeries.expected(well, Map.of())
-                        + RecordedSeries.expected(series.seconds(), expectedAlerts(leader, lost))
-                        + "    promql_expr_test:\n" + series.queries(well));
+                        + "s\n    input_series:\n" + series.toYaml() + "    alert_rule_test:\n"
+                        + RecordedSeries.expectedAlertsYaml(well, Map.of())
+                        + RecordedSeries.expectedAlertsYaml(series.lastSampleSeconds(), expectedAlerts(leader, lost))
+                        + "    promql_expr_test:\n" + series.dashboardQueryTestsYaml(well));
         assertThat(promtool.run("test", "rules", test.toString())).contains("SUCCESS");
     }
 
@@ -94,7 +94,7 @@ final class RecordedAlertsTest {
 
     private static boolean exportsMetric(LocalCluster cluster, int replica, String series, String value)
             throws Exception {
-        return ServedMetrics.text(cluster.broker(replica).opsAddress())
+        return ServedMetrics.scrape(cluster.broker(replica).opsAddress())
                 .lines()
                 .anyMatch(line -> line.startsWith(series) && line.endsWith(" " + value));
     }

@@ -26,7 +26,7 @@ final class RecordedSeries {
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final Map<String, List<String>> series = new TreeMap<>();
-    private int samples;
+    private int sampleCount;
 
     /** Asks each port once. A process that does not answer has only the sample "up", as with Prometheus. */
     void scrape(Map<String, HostPort> opsPorts) throws InterruptedException {
@@ -50,7 +50,7 @@ final class RecordedSeries {
                 add("up{" + target + "}", "0");
             }
         }
-        samples++;
+        sampleCount++;
     }
 
     /** Without an exponent, which the notation of the rule tests lacks. */
@@ -60,30 +60,31 @@ final class RecordedSeries {
 
     private void add(String name, String value) {
         List<String> values = series.computeIfAbsent(name, unused -> new ArrayList<>());
-        while (values.size() < samples) {
+        while (values.size() < sampleCount) {
             values.add("_");
         }
         values.add(value);
     }
 
     /** The time of the last sample. */
-    int seconds() {
-        return (samples - 1) * INTERVAL_SECONDS;
+    int lastSampleSeconds() {
+        return (sampleCount - 1) * INTERVAL_SECONDS;
     }
 
     /** That each query of a dashboard finds something, for metrics that were served. */
-    String queries(int seconds) {
+    String dashboardQueryTestsYaml(int seconds) {
         return MetricCatalog.all().stream()
                 .filter(metric -> series.keySet().stream()
                         .anyMatch(name ->
                                 name.startsWith(metric.name() + "{") || name.startsWith(metric.name() + "_bucket{")))
-                .map(metric -> "      - expr: 'count(" + metric.query("job=~\"argosy.*\"", "1m") + ") > bool 0'\n"
-                        + "        eval_time: " + seconds + "s\n        exp_samples: [{labels: \"{}\", value: 1}]\n")
+                .map(metric -> "      - expr: 'count(" + metric.toPromQlQuery("job=~\"argosy.*\"", "1m")
+                        + ") > bool 0'\n" + "        eval_time: " + seconds
+                        + "s\n        exp_samples: [{labels: \"{}\", value: 1}]\n")
                 .collect(Collectors.joining());
     }
 
     /** The part {@code input_series} of a test of rules. */
-    String yaml() {
+    String toYaml() {
         return series.entrySet().stream()
                 .map(entry -> "      - series: '" + entry.getKey() + "'\n        values: '"
                         + String.join(" ", entry.getValue()) + "'\n")
@@ -91,7 +92,7 @@ final class RecordedSeries {
     }
 
     /** The alerts that come at a time, each with its labels and its text as JSON; no other one may. */
-    static String expected(int seconds, Map<String, String> alerts) throws IOException {
+    static String expectedAlertsYaml(int seconds, Map<String, String> alerts) throws IOException {
         StringBuilder text = new StringBuilder();
         for (AlertRules.Rule rule : AlertRules.all()) {
             text.append("      - alertname: " + rule.alert() + "\n        eval_time: " + seconds

@@ -2,7 +2,7 @@ package io.argosy.broker;
 
 import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
-import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.sendRequestFields;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -92,20 +92,22 @@ class RefuseBacklogAdmissionTest {
         createBacklog("changed");
         assertAccepted(seek(TENANT, seekRequest("changed", 0)));
 
-        assertThat(check(TENANT, refuseRequest("changed")).get(0)).contains("of unread messages");
-        assertThat(check(TestUser.SUPERUSER, refuseRequest("changed"))).isEmpty();
-        assertRejected(alter(TENANT, refuseRequest("changed")));
+        assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("changed")).get(0))
+                .contains("of unread messages");
+        assertThat(dryRunErrors(TestUser.SUPERUSER, switchToRefusePolicyRequest("changed")))
+                .isEmpty();
+        assertRejected(alter(TENANT, switchToRefusePolicyRequest("changed")));
 
         assertAccepted(seek(TENANT, seekRequest("changed", 20)));
-        assertThat(check(TENANT, refuseRequest("changed"))).isEmpty();
-        assertAccepted(alter(TENANT, refuseRequest("changed")));
+        assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("changed"))).isEmpty();
+        assertAccepted(alter(TENANT, switchToRefusePolicyRequest("changed")));
     }
 
     @Test
     void largeOffsetRewindIsAlsoRejectedInADryRunAndOverRemoting() throws IOException {
         createBacklog("reset");
         assertAccepted(seek(TENANT, seekRequest("reset", 20)));
-        assertAccepted(alter(TENANT, refuseRequest("reset")));
+        assertAccepted(alter(TENANT, switchToRefusePolicyRequest("reset")));
 
         assertRejected(seek(TENANT, seekRequest("reset", 0).setDryRun(true)));
         assertRejected(seek(TENANT, seekRequest("reset", 0)));
@@ -119,14 +121,15 @@ class RefuseBacklogAdmissionTest {
         assertAccepted(seek(TestUser.SUPERUSER, seekRequest("reset", 0)));
         // A backlog that is already too large prevents no change that leaves it the same or smaller.
         assertAccepted(seek(TENANT, seekRequest("reset", 1)));
-        assertAccepted(alter(TENANT, refuseRequest("reset")));
+        assertAccepted(alter(TENANT, switchToRefusePolicyRequest("reset")));
         assertAccepted(seek(TENANT, seekRequest("reset", 20)));
     }
 
     @Test
-    void reserveReductionAndUndeleteAreRejectedIfTheBacklogDoesNotFit() throws IOException {
+    void topicReserveReductionAndUndeleteAreRejectedIfTheBacklogDoesNotFit() throws IOException {
         createBacklog("restored");
-        assertAccepted(alter(TestUser.SUPERUSER, refuseRequest("restored").setReserveBytes(2 << 20)));
+        assertAccepted(alter(
+                TestUser.SUPERUSER, switchToRefusePolicyRequest("restored").setReserveBytes(2 << 20)));
         var topics = cluster.broker(1).leader().state().topics();
         int id = topics.topic("restored").orElseThrow().topicId();
 
@@ -150,29 +153,29 @@ class RefuseBacklogAdmissionTest {
             createBacklog(topic, 8);
         }
 
-        assertThat(check(TENANT, refuseRequest("second"))).isEmpty();
-        assertThat(check(TENANT, refuseRequest("first"), refuseRequest("second")))
+        assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("second"))).isEmpty();
+        assertThat(dryRunErrors(TENANT, switchToRefusePolicyRequest("first"), switchToRefusePolicyRequest("second")))
                 .containsOnlyKeys(1);
     }
 
     @Test
     void dryRunLimitsBacklogMeasurementsPerTopic() {
-        var change = refuseRequest("repeated");
+        var change = switchToRefusePolicyRequest("repeated");
 
-        assertThat(check(TENANT, change, change, change)).containsOnlyKeys(2);
+        assertThat(dryRunErrors(TENANT, change, change, change)).containsOnlyKeys(2);
     }
 
     @Test
     void dryRunRejectsTheSameRetentionAsTheRealChange() {
-        var change = refuseRequest("invalid").setRetentionMillis(1);
+        var change = switchToRefusePolicyRequest("invalid").setRetentionMillis(1);
 
-        assertThat(check(TENANT, change))
+        assertThat(dryRunErrors(TENANT, change))
                 .containsEntry(
                         0,
                         adminAs(TENANT).alterTopic(change.build()).getStatus().getMessage());
     }
 
-    private static Map<Integer, String> check(TestUser who, AlterTopicRequest.Builder... changes) {
+    private static Map<Integer, String> dryRunErrors(TestUser who, AlterTopicRequest.Builder... changes) {
         var request = CheckChangesRequest.newBuilder();
         List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));
         var response = adminAs(who).checkChanges(request.build());
@@ -188,7 +191,8 @@ class RefuseBacklogAdmissionTest {
     private static void createBacklog(String topic, int messages) throws IOException {
         try (RemotingSocket producer = connect(TestUser.SUPERUSER)) {
             for (int i = 0; i < messages; i++) {
-                var response = producer.call(SEND_CODE, sendFields(topic, "queueId", "0"), "x".repeat(256 << 10));
+                var response =
+                        producer.call(SEND_CODE, sendRequestFields(topic, "queueId", "0"), "x".repeat(256 << 10));
                 assertThat(response.code()).as(response.remark()).isZero();
             }
         }
@@ -212,7 +216,7 @@ class RefuseBacklogAdmissionTest {
         return adminAs(who).seekGroup(request.build()).getStatus();
     }
 
-    private static AlterTopicRequest.Builder refuseRequest(String topic) {
+    private static AlterTopicRequest.Builder switchToRefusePolicyRequest(String topic) {
         return AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
     }
 

@@ -31,33 +31,33 @@ final class ReloadTest {
             ManagedChannel port = server.channel(server.broker.clientAddress());
             await().ignoreExceptions().until(() -> send(port) == Code.OK);
             await().pollInterval(Duration.ofMillis(1)).until(() -> send(port) != Code.OK);
-            assertThat(keys(reload(server, false))).isEmpty();
+            assertThat(describeChangedKeys(reload(server, false))).isEmpty();
 
-            server.write("raft.maxBytes: 64MiB", "raft.heartbeat: soon");
+            server.writeConfig("raft.maxBytes: 64MiB", "raft.heartbeat: soon");
             assertThat(reload(server, false).getStatus().getMessage())
                     .contains("nothing was changed", "raft.heartbeat");
-            assertThat(limit(server)).isEqualTo(1 << 20);
+            assertThat(logBytesMax(server)).isEqualTo(1 << 20);
             assertThat(send(port)).isNotEqualTo(Code.OK);
 
-            server.write("raft.maxBytes: 64MiB", "topic.queues: 4");
-            assertThat(keys(reload(server, false)))
+            server.writeConfig("raft.maxBytes: 64MiB", "topic.queues: 4");
+            assertThat(describeChangedKeys(reload(server, false)))
                     .containsExactly("raft.maxBytes 1MiB 64MiB", "topic.queues 8 4 restart");
             await().until(() -> send(port) == Code.OK);
 
-            server.write("raft.maxBytes: 1MiB");
+            server.writeConfig("raft.maxBytes: 1MiB");
             assertThat(reload(server, false).getWouldDelete()).contains("the oldest messages would be deleted");
-            assertThat(limit(server)).isEqualTo(64 << 20);
-            assertThat(keys(reload(server, true))).containsExactly("raft.maxBytes 64MiB 1MiB");
-            assertThat(limit(server)).isEqualTo(1 << 20);
+            assertThat(logBytesMax(server)).isEqualTo(64 << 20);
+            assertThat(describeChangedKeys(reload(server, true))).containsExactly("raft.maxBytes 64MiB 1MiB");
+            assertThat(logBytesMax(server)).isEqualTo(1 << 20);
         }
     }
 
     private static ReloadResponse reload(FileConfiguredBroker server, boolean mayDelete) {
-        return server.admin()
+        return server.adminChannel()
                 .reload(ReloadRequest.newBuilder().setMayDelete(mayDelete).build());
     }
 
-    static List<String> keys(ReloadResponse response) {
+    static List<String> describeChangedKeys(ReloadResponse response) {
         assertOk(response.getStatus());
         return response.getKeysList().stream()
                 .map(key -> key.getName() + " " + key.getBefore() + " " + key.getNow()
@@ -65,8 +65,8 @@ final class ReloadTest {
                 .toList();
     }
 
-    private static long limit(FileConfiguredBroker server) {
-        return server.admin()
+    private static long logBytesMax(FileConfiguredBroker server) {
+        return server.adminChannel()
                 .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                 .getLogMaxBytes();
     }

@@ -71,7 +71,7 @@ class RemotingMessagesTest {
     private static int followerPort;
     private static RemotingSocket client;
     private static RemotingSocket leaderSocket;
-    private static int ids;
+    private static int messageIdCounter;
 
     @BeforeAll
     static void start() throws Exception {
@@ -109,7 +109,7 @@ class RemotingMessagesTest {
         // Only now: a replica with a producer scans half messages, and pauses in proportion to the time that a scan
         // took.
         try (RemotingSocket producer = new RemotingSocket(followerPort, "app", SECRET)) {
-            ok(producer.call(
+            requireSuccess(producer.call(
                     HEARTBEAT,
                     Map.of(),
                     "{\"clientID\":\"p\",\"producerDataSet\":[{\"groupName\":\"checked\"}],\"consumerDataSet\":[]}"));
@@ -121,7 +121,7 @@ class RemotingMessagesTest {
             assertThat(check.messages().get(0).properties())
                     .containsEntry("TRAN_MSG", "true")
                     .containsEntry("TRANSACTION_CHECK_TIMES", "1");
-            ok(producer.call(END_TRANSACTION, merge(check.fields(), commitFields("checked")), ""));
+            requireSuccess(producer.call(END_TRANSACTION, merge(check.fields(), commitFields("checked")), ""));
         }
         assertThat(pull("checked", 0).properties()).doesNotContainKeys("TRAN_MSG", "TRANSACTION_CHECK_TIMES");
     }
@@ -142,7 +142,7 @@ class RemotingMessagesTest {
                 .contains("another broker group");
         try (RemotingSocket committer =
                 new RemotingSocket(cluster.namesrv().clientAddress().port(), "app", SECRET)) {
-            ok(committer.call(END_TRANSACTION, merge(commit, Map.of("bname", "g1/2")), ""));
+            requireSuccess(committer.call(END_TRANSACTION, merge(commit, Map.of("bname", "g1/2")), ""));
         }
 
         assertThat(pull("sink", 0).body()).isEqualTo("record");
@@ -161,11 +161,11 @@ class RemotingMessagesTest {
             var stub = MessagingServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
 
-            assertThat(stub.endTransaction(endRequest(other, TransactionResolution.COMMIT))
+            assertThat(stub.endTransaction(endTransactionRequest(other, TransactionResolution.COMMIT))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
-            assertThat(stub.endTransaction(endRequest(signed, TransactionResolution.ROLLBACK))
+            assertThat(stub.endTransaction(endTransactionRequest(signed, TransactionResolution.ROLLBACK))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
@@ -174,14 +174,14 @@ class RemotingMessagesTest {
                     .setQueryOffsetPolicy(QueryOffsetPolicy.END)
                     .build();
             assertThat(stub.queryOffset(request).getStatus().getCode()).isEqualTo(Code.UNAUTHORIZED);
-            assertOk(stub.endTransaction(endRequest(signed, TransactionResolution.COMMIT))
+            assertOk(stub.endTransaction(endTransactionRequest(signed, TransactionResolution.COMMIT))
                     .getStatus());
         } finally {
             channel.shutdownNow();
         }
     }
 
-    private static EndTransactionRequest endRequest(Received half, TransactionResolution outcome) {
+    private static EndTransactionRequest endTransactionRequest(Received half, TransactionResolution outcome) {
         int topicId = Integer.parseInt(half.field("queueOffset"));
         long ticket = position(half.field("msgId")) & ((1L << 58) - 1);
         return EndTransactionRequest.newBuilder()
@@ -197,11 +197,11 @@ class RemotingMessagesTest {
         send("invoices", "good", Map.of());
         // An application has forwarded it after a retry in another topic.
         send("invoices", "bad", Map.of("RETRY_TOPIC", "upstream"));
-        ok(sendBack("payers", pull("invoices", 1), Map.of()));
+        requireSuccess(sendBack("payers", pull("invoices", 1), Map.of()));
         Stored retry = awaitRetry("payers", 0);
         assertThat(retry.properties()).containsEntry("RETRY_TOPIC", "invoices");
 
-        ok(sendBack("payers", retry, Map.of()));
+        requireSuccess(sendBack("payers", retry, Map.of()));
 
         assertThat(pull("%DLQ%payers", 0).properties())
                 .containsEntry("DLQ_ORIGIN_TOPIC", "invoices")
@@ -213,14 +213,14 @@ class RemotingMessagesTest {
         assertThat(redriven.properties())
                 .containsEntry("RETRY_TOPIC", "invoices")
                 .doesNotContainKey("DLQ_RETRY_TOPIC");
-        ok(sendBack("payers", redriven, Map.of()));
+        requireSuccess(sendBack("payers", redriven, Map.of()));
         assertThat(awaitRetry("payers", 2).reconsumeTimes()).isEqualTo(1);
     }
 
     @Test
     void messageThatWasNotRetriedIsRedrivenToItsTopicRegardlessOfProducerProperties() throws Exception {
         send("direct", "bad", Map.of("RETRY_TOPIC", "elsewhere", "DLQ_RETRY_TOPIC", "%RETRY%readers"));
-        ok(sendBack("readers", pull("direct", 0), Map.of("delayLevel", "-1")));
+        requireSuccess(sendBack("readers", pull("direct", 0), Map.of("delayLevel", "-1")));
 
         redrive("readers", "", 1);
 
@@ -237,12 +237,12 @@ class RemotingMessagesTest {
         send("payments", "genuine", Map.of());
         Map<String, String> forged =
                 Map.of("RETRY_TOPIC", "payments", "DLQ_ORIGIN_TOPIC", "payments", "DLQ_RETRY_TOPIC", "payments");
-        ok(sendRetryCopy(client, "forgers", "at once", 1, 0, forged));
+        requireSuccess(sendRetryCopy(client, "forgers", "at once", 1, 0, forged));
         redrive("forgers", "", 1);
         assertThat(pull("%RETRY%forgers", 0).body()).isEqualTo("at once");
 
-        ok(sendRetryCopy(client, "forgers", "through the retry topic", 0, 16, forged));
-        ok(sendBack("forgers", pull("%RETRY%forgers", 1), Map.of("delayLevel", "-1")));
+        requireSuccess(sendRetryCopy(client, "forgers", "through the retry topic", 0, 16, forged));
+        requireSuccess(sendBack("forgers", pull("%RETRY%forgers", 1), Map.of("delayLevel", "-1")));
         var request = ListDeadLettersRequest.newBuilder().setGroup("forgers");
         assertThat(admin.listDeadLetters(request.build()).getLettersList())
                 .extracting(DeadLetter::getOriginTopic)
@@ -256,9 +256,11 @@ class RemotingMessagesTest {
     /** The limit is 1 retry. Clients set the delay level to 3 plus the count that the message had in the listener. */
     @Test
     void retryCopyFromAnyJavaConsumerIsDeadLetteredOnlyAfterTheLastAttempt() throws Exception {
-        ok(sendRetryCopy(client, "steppers", "concurrent, first attempt", 1, 1, Map.of("DELAY", "3")));
-        ok(sendRetryCopy(client, "steppers", "orderly 4.9.8", 1, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
-        ok(sendRetryCopy(client, "steppers", "orderly 5.3.3", 2, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
+        requireSuccess(sendRetryCopy(client, "steppers", "concurrent, first attempt", 1, 1, Map.of("DELAY", "3")));
+        requireSuccess(
+                sendRetryCopy(client, "steppers", "orderly 4.9.8", 1, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
+        requireSuccess(
+                sendRetryCopy(client, "steppers", "orderly 5.3.3", 2, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
 
         assertThat(tryPull("%DLQ%steppers", 0).messages())
                 .allSatisfy(deadLetter -> assertThat(deadLetter.properties())
@@ -276,8 +278,8 @@ class RemotingMessagesTest {
         Stored failed = pull("source", 0);
 
         Received withOldPosition = sendBack("relays", failed, Map.of("originTopic", "audit", "offset", "0"));
-        ok(sendBack("relays", failed, Map.of("originTopic", "audit")));
-        ok(sendBack("relays", failed, Map.of("offset", "0")));
+        requireSuccess(sendBack("relays", failed, Map.of("originTopic", "audit")));
+        requireSuccess(sendBack("relays", failed, Map.of("offset", "0")));
 
         assertThat(withOldPosition.code()).isEqualTo(1);
         for (int offset = 0; offset < 2; offset++) {
@@ -289,9 +291,9 @@ class RemotingMessagesTest {
 
     @Test
     void consumerOfADeadLetterQueueCanRetryAMessage() throws Exception {
-        ok(sendRetryCopy(client, "first", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
+        requireSuccess(sendRetryCopy(client, "first", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
 
-        ok(sendBack("repairers", pull("%DLQ%first", 0), Map.of("maxReconsumeTimes", "16")));
+        requireSuccess(sendBack("repairers", pull("%DLQ%first", 0), Map.of("maxReconsumeTimes", "16")));
 
         assertThat(awaitRetry("repairers", 0).properties())
                 .containsEntry("RETRY_TOPIC", "tasks")
@@ -301,7 +303,7 @@ class RemotingMessagesTest {
     @Test
     void deadLetterMessagesCountTowardsTheQuotaForIncomingBytes() throws Exception {
         try (RemotingSocket limited = new RemotingSocket(followerPort, "limited", SECRET)) {
-            ok(sendRetryCopy(limited, "flooders", "x".repeat(500_000), 1, 0, Map.of()));
+            requireSuccess(sendRetryCopy(limited, "flooders", "x".repeat(500_000), 1, 0, Map.of()));
 
             assertThat(sendRetryCopy(limited, "flooders", "x", 1, 0, Map.of()).remark())
                     .contains("bytes-in");
@@ -311,12 +313,12 @@ class RemotingMessagesTest {
     // ---- offset IDs ----
 
     @Test
-    void producersAndConsumersGetTheSameIdWithTheAddressOfTheLeader() throws Exception {
+    void producersAndConsumersGetTheSameOffsetIdWithTheLeaderAddress() throws Exception {
         String sent = send("hosted", "first", Map.of()).field("msgId");
-        awaitView(sent);
+        awaitViewMessage(sent);
 
         assertThat(sent).startsWith("7F000001" + HexFormat.of().withUpperCase().toHexDigits(leaderPort));
-        assertThat(pull("hosted", 0).offsetId()).isEqualTo(sent);
+        assertThat(pull("hosted", 0).offsetMessageId()).isEqualTo(sent);
     }
 
     @Test
@@ -328,12 +330,15 @@ class RemotingMessagesTest {
         pending.add(send("reminders", "later", Map.of("DELAY", "18")).field("msgId"));
         pending.add(sendHalf("reminders", "half", Map.of()).field("msgId"));
 
-        assertThat(awaitView(plain)).extracting(Stored::topic, Stored::body).containsExactly("reminders", "plain");
-        assertThat(awaitView(other).body()).isEqualTo("other");
+        assertThat(awaitViewMessage(plain))
+                .extracting(Stored::topic, Stored::body)
+                .containsExactly("reminders", "plain");
+        assertThat(awaitViewMessage(other).body()).isEqualTo("other");
         assertThat(search("reminders", plain).messages()).extracting(Stored::id).containsExactly(plain);
         assertThat(search("reminders", other).code()).isEqualTo(NOT_FOUND);
         assertThat(pending).doesNotHaveDuplicates().allSatisfy(id -> {
-            assertThat(view(client, id, Map.of("topic", "reminders")).code()).isEqualTo(NOT_FOUND);
+            assertThat(viewMessage(client, id, Map.of("topic", "reminders")).code())
+                    .isEqualTo(NOT_FOUND);
             assertThat(search("reminders", id).code()).isEqualTo(NOT_FOUND);
         });
     }
@@ -349,12 +354,13 @@ class RemotingMessagesTest {
 
         String after = send("recreated", "after", Map.of()).field("msgId");
 
-        assertThat(awaitView(after).body()).isEqualTo("after");
-        assertThat(view(client, before, Map.of("topic", "recreated")).code()).isEqualTo(NOT_FOUND);
+        assertThat(awaitViewMessage(after).body()).isEqualTo("after");
+        assertThat(viewMessage(client, before, Map.of("topic", "recreated")).code())
+                .isEqualTo(NOT_FOUND);
     }
 
     @Test
-    void idOfAnEarlierVersionStillFindsItsMessage() throws Exception {
+    void offsetIdOfAnEarlierVersionStillFindsItsMessage() throws Exception {
         send("earlier", "zero", Map.of());
         send("earlier", "one", Map.of());
         String id = "0".repeat(31) + "1";
@@ -369,15 +375,16 @@ class RemotingMessagesTest {
     void lookupByOffsetIdEnforcesNamespaceAndPermissions() throws Exception {
         Map<String, String> inShop = Map.of("nsd", "true", "ns", "shop");
         String secret = send("salaries", "secret", Map.of()).field("msgId");
-        String own = ok(send(client, "salaries", "own", Map.of(), inShop)).field("msgId");
-        awaitView(own);
+        String own = requireSuccess(send(client, "salaries", "own", Map.of(), inShop))
+                .field("msgId");
+        awaitViewMessage(own);
 
-        assertThat(view(client, own, inShop).messages())
+        assertThat(viewMessage(client, own, inShop).messages())
                 .extracting(Stored::topic)
                 .containsExactly("salaries");
-        assertThat(view(client, secret, inShop).code()).isEqualTo(NOT_FOUND);
+        assertThat(viewMessage(client, secret, inShop).code()).isEqualTo(NOT_FOUND);
         try (RemotingSocket stranger = new RemotingSocket(followerPort, "stranger", SECRET)) {
-            Received rejected = view(stranger, secret, Map.of());
+            Received rejected = viewMessage(stranger, secret, Map.of());
             assertThat(rejected.code()).isEqualTo(NOT_FOUND);
             assertThat(rejected.remark()).doesNotContain("salaries");
         }
@@ -385,7 +392,7 @@ class RemotingMessagesTest {
 
     // ---- requests ----
 
-    private static Received ok(Received reply) {
+    private static Received requireSuccess(Received reply) {
         assertThat(reply.code()).as(reply.remark()).isZero();
         return reply;
     }
@@ -399,7 +406,7 @@ class RemotingMessagesTest {
     private static Received send(
             RemotingSocket by, String topic, String body, Map<String, String> properties, Map<String, String> fields)
             throws IOException {
-        String all = RemotingSocket.properties(merge(Map.of("UNIQ_KEY", "id-" + ++ids), properties));
+        String all = RemotingSocket.properties(merge(Map.of("UNIQ_KEY", "id-" + ++messageIdCounter), properties));
         return by.call(
                 SEND_MESSAGE,
                 merge(Map.of("producerGroup", "p", "topic", topic, "queueId", "0", "properties", all), fields),
@@ -407,12 +414,12 @@ class RemotingMessagesTest {
     }
 
     private static Received send(String topic, String body, Map<String, String> properties) throws IOException {
-        return ok(send(client, topic, body, properties, Map.of()));
+        return requireSuccess(send(client, topic, body, properties, Map.of()));
     }
 
     /** The producer group has the name of the topic. */
     private static Received sendHalf(String topic, String body, Map<String, String> properties) throws IOException {
-        return ok(send(
+        return requireSuccess(send(
                 client,
                 topic,
                 body,
@@ -441,7 +448,7 @@ class RemotingMessagesTest {
                 "group",
                 group,
                 "offset",
-                Long.toString(message.position()),
+                Long.toString(message.commitLogOffset()),
                 "originTopic",
                 message.topic(),
                 "originMsgId",
@@ -468,7 +475,7 @@ class RemotingMessagesTest {
     }
 
     private static Stored pull(String topic, long offset) throws IOException {
-        return ok(tryPull(topic, offset)).messages().get(0);
+        return requireSuccess(tryPull(topic, offset)).messages().get(0);
     }
 
     private static Stored awaitRetry(String group, long offset) {
@@ -491,14 +498,15 @@ class RemotingMessagesTest {
         return HexFormat.fromHexDigitsToLong(offsetId, 16, 32);
     }
 
-    private static Received view(RemotingSocket by, String offsetId, Map<String, String> fields) throws IOException {
+    private static Received viewMessage(RemotingSocket by, String offsetId, Map<String, String> fields)
+            throws IOException {
         return by.call(VIEW_MESSAGE, merge(fields, Map.of("offset", Long.toString(position(offsetId)))), "");
     }
 
     /** Without a topic, as client 4.9.8 asks. The follower applies a message after the leader. */
-    private static Stored awaitView(String offsetId) {
+    private static Stored awaitViewMessage(String offsetId) {
         return await().pollDelay(Duration.ZERO)
-                .until(() -> view(client, offsetId, Map.of()).messages(), found -> !found.isEmpty())
+                .until(() -> viewMessage(client, offsetId, Map.of()).messages(), found -> !found.isEmpty())
                 .get(0);
     }
 

@@ -17,25 +17,25 @@ final class ReplicaReadinessTest {
 
     private final AtomicReference<RaftStatus> status =
             new AtomicReference<>(status(Optional.empty(), Optional.empty(), 0, 0));
-    private final AtomicBoolean member = new AtomicBoolean();
+    private final AtomicBoolean isGroupMember = new AtomicBoolean();
     private Optional<String> rejectionReason = Optional.empty();
     private final ReplicaReadiness readiness = new ReplicaReadiness(
             status::get,
-            id -> member.get(),
+            id -> isGroupMember.get(),
             () -> rejectionReason,
             new StartupCatchUpTracker(status::get, leader -> CompletableFuture.completedFuture(9L), () -> 0));
 
     @Test
     void emptyReplicaIsNotReadyUntilItJoinsAGroup() {
-        assertThat(readiness.problem())
+        assertThat(readiness.notReadyReason())
                 .hasValueSatisfying(text -> assertThat(text).contains("bootstrap"));
     }
 
     @Test
     void replicaWhoseDirectoryWasEmptiedIsReplaced() {
-        member.set(true);
+        isGroupMember.set(true);
 
-        assertThat(readiness.problem())
+        assertThat(readiness.notReadyReason())
                 .hasValueSatisfying(text -> assertThat(text)
                         .contains("belongs to no group", "argosy raft replace --replica 1 --with N")
                         .doesNotContain("bootstrap"));
@@ -45,10 +45,10 @@ final class ReplicaReadinessTest {
     void replicaWithoutALeaderIsNotReady() {
         status.set(status(Optional.of(new UUID(1, 1)), Optional.empty(), 9, 9));
 
-        assertThat(readiness.problem()).contains("no leader is known, term 3");
+        assertThat(readiness.notReadyReason()).contains("no leader is known, term 3");
 
         rejectionReason = Optional.of("its secret is another one");
-        assertThat(readiness.problem()).contains("no leader is known, term 3; its secret is another one");
+        assertThat(readiness.notReadyReason()).contains("no leader is known, term 3; its secret is another one");
     }
 
     @Test
@@ -57,11 +57,11 @@ final class ReplicaReadinessTest {
         Optional<ReplicaId> leader = Optional.of(new ReplicaId(2));
 
         status.set(status(group, leader, 9, 4));
-        assertThat(readiness.problem()).contains("applied 4 of 9 entries");
+        assertThat(readiness.notReadyReason()).contains("applied 4 of 9 entries");
         status.set(status(group, leader, 20, 9));
-        assertThat(readiness.problem()).isEmpty();
+        assertThat(readiness.notReadyReason()).isEmpty();
         status.set(status(group, leader, 90, 10));
-        assertThat(readiness.problem()).isEmpty();
+        assertThat(readiness.notReadyReason()).isEmpty();
     }
 
     @Test
@@ -73,7 +73,7 @@ final class ReplicaReadinessTest {
 
         status.set(status(group, leader, 9, 9, true));
 
-        assertThat(readiness.problem()).isEmpty();
+        assertThat(readiness.notReadyReason()).isEmpty();
         assertThat(readiness.diskFullWarning())
                 .hasValueSatisfying(text -> assertThat(text).startsWith("disk full"));
     }

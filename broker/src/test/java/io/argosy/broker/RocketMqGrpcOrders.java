@@ -53,7 +53,7 @@ public final class RocketMqGrpcOrders {
                 .setRequestTimeout(REQUEST_TIMEOUT);
     }
 
-    static String text(int number) {
+    static String orderBody(int number) {
         return "message " + number;
     }
 
@@ -82,7 +82,7 @@ public final class RocketMqGrpcOrders {
     Message message(int number) {
         return provider.newMessageBuilder()
                 .setTopic(TOPIC)
-                .setBody(text(number).getBytes(UTF_8))
+                .setBody(orderBody(number).getBytes(UTF_8))
                 .build();
     }
 

@@ -150,13 +150,13 @@ class RpcAuthorizationMatrixTest {
         SUPERUSER(EnumSet.complementOf(EnumSet.of(Requirement.NOTHING, Requirement.THE_CLUSTER_SECRET)));
 
         @SuppressWarnings("ImmutableEnumChecker") // It cannot be changed.
-        private final Set<Requirement> granted;
+        private final Set<Requirement> grantedPermissions;
 
-        TestUser(Set<Requirement> granted) {
-            this.granted = granted;
+        TestUser(Set<Requirement> grantedPermissions) {
+            this.grantedPermissions = grantedPermissions;
         }
 
-        private boolean isUser() {
+        private boolean hasValidCredentials() {
             return this != STRANGER && this != FORGER;
         }
     }
@@ -189,7 +189,7 @@ class RpcAuthorizationMatrixTest {
 
     private ClusterSettings settings() throws Exception {
         List<User.Builder> users = Stream.of(TestUser.values())
-                .filter(TestUser::isUser)
+                .filter(TestUser::hasValidCredentials)
                 .map(caller -> User.newBuilder().setName(caller.name()).setSuperuser(caller == TestUser.SUPERUSER))
                 .toList();
         ClusterSettings.Builder settings =
@@ -215,7 +215,7 @@ class RpcAuthorizationMatrixTest {
         ClientRequests.TOPIC_REQUESTS.forEach((method, request) -> rows.put(
                 (method.equals("EndTransactions") ? "argosy.v1.Calls/" : messaging) + method,
                 new Row(method.equals("QueryOffset") ? Requirement.TO_SUBSCRIBE : Requirement.TO_PUBLISH, request)));
-        ClientRequests.OF_TOPICS_AND_GROUPS.forEach((method, request) -> rows.put(
+        ClientRequests.TOPIC_AND_GROUP_REQUESTS.forEach((method, request) -> rows.put(
                 (Set.of("SendTogether", "ShareQueues", "RenewLeases").contains(method) ? "argosy.v1.Calls/" : messaging)
                         + method,
                 new Row(method.equals("SendTogether") ? Requirement.TO_DO_BOTH : Requirement.TO_SUBSCRIBE, request)));
@@ -241,15 +241,15 @@ class RpcAuthorizationMatrixTest {
                 .add("NotifyClientTermination", termination)
                 .add("Telemetry", telemetry);
         new RowGroup(rows, messaging, Requirement.TO_KNOW_THE_TOPIC).add("QueryRoute", route);
-        new RowGroup(rows, messaging, Requirement.NOTHING).addEmpty("SyncLiteSubscription");
+        new RowGroup(rows, messaging, Requirement.NOTHING).addWithEmptyRequest("SyncLiteSubscription");
         new RowGroup(rows, "argosy.v1.Bulk/", Requirement.TO_PUBLISH).add("Produce", produce);
         new RowGroup(rows, "argosy.v1.Bulk/", Requirement.TO_SUBSCRIBE).add("Fetch", fetch);
-        new RowGroup(rows, "argosy.v1.Cluster/", Requirement.NOTHING).addEmpty("DescribeCluster");
+        new RowGroup(rows, "argosy.v1.Cluster/", Requirement.NOTHING).addWithEmptyRequest("DescribeCluster");
         return rows;
     }
 
     /** Admin RPCs on the client port. Permitted requests have no effect, so all callers find the same cluster. */
-    private Map<String, Row> operatorRows() throws Exception {
+    private Map<String, Row> adminRpcRows() throws Exception {
         Map<String, Row> rows = new HashMap<>();
         String topic = TOPIC.getName();
         String group = GROUP.getName();
@@ -279,7 +279,7 @@ class RpcAuthorizationMatrixTest {
         new RowGroup(rows, admin, Requirement.A_USER)
                 .add("ListTopics", ListTopicsRequest.newBuilder().setFigures(true))
                 .add("ListGroups", ListGroupsRequest.newBuilder().setFigures(true))
-                .addEmpty("ListDeleted", "ListTransactions", "DescribeCaller");
+                .addWithEmptyRequest("ListDeleted", "ListTransactions", "DescribeCaller");
         new RowGroup(rows, admin, Requirement.TO_DESCRIBE)
                 .add("DescribeTopic", DescribeTopicRequest.newBuilder().setName(topic))
                 .add("DescribeGroup", DescribeGroupRequest.newBuilder().setName(group))
@@ -288,18 +288,19 @@ class RpcAuthorizationMatrixTest {
                 .add("ExplainMessage", ExplainMessageRequest.newBuilder().setGroup(group))
                 .add("ListDeadLetters", ListDeadLettersRequest.newBuilder().setGroup(group))
                 .add("ListTimers", ListTimersRequest.newBuilder().setTopic(topic))
-                .addEmpty("CountTimers", "DescribeReplica");
+                .addWithEmptyRequest("CountTimers", "DescribeReplica");
         new RowGroup(rows, admin, Requirement.TO_MANAGE_AND_SUBSCRIBE)
                 .add(
                         "BuryMessage",
                         BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic));
         new RowGroup(rows, admin, Requirement.TO_BE_SUPERUSER)
-                .addEmpty("DescribeSettings", "ReplaceSettings", "ListMissingRights", "ChangeStage", "ChangeBackup")
-                .addEmpty("DescribeLeft", "Diagnostics", "SealSecret", "ListChanges");
+                .addWithEmptyRequest(
+                        "DescribeSettings", "ReplaceSettings", "ListMissingRights", "ChangeStage", "ChangeBackup")
+                .addWithEmptyRequest("DescribeLeft", "Diagnostics", "SealSecret", "ListChanges");
         new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
-                .addEmpty("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
-                .addEmpty("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
-                .addEmpty("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures");
+                .addWithEmptyRequest("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
+                .addWithEmptyRequest("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
+                .addWithEmptyRequest("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures");
         return rows;
     }
 
@@ -311,7 +312,7 @@ class RpcAuthorizationMatrixTest {
         }
 
         /** Adds RPCs whose requests have no fields set. */
-        RowGroup addEmpty(String... methods) {
+        RowGroup addWithEmptyRequest(String... methods) {
             Stream.of(methods).forEach(method -> add(method, Empty.newBuilder()));
             return this;
         }
@@ -332,14 +333,14 @@ class RpcAuthorizationMatrixTest {
                 .getLocation()
                 .toURI());
         if (Files.isDirectory(protos)) {
-            return servicesBelow(protos);
+            return findServicesInDirectory(protos);
         }
         try (FileSystem jar = FileSystems.newFileSystem(protos)) {
-            return servicesBelow(jar.getPath("/"));
+            return findServicesInDirectory(jar.getPath("/"));
         }
     }
 
-    private static List<ServiceDescriptor> servicesBelow(Path root) throws Exception {
+    private static List<ServiceDescriptor> findServicesInDirectory(Path root) throws Exception {
         List<ServiceDescriptor> services = new ArrayList<>();
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.filter(path -> path.toString().endsWith("Grpc.class"))
@@ -375,11 +376,11 @@ class RpcAuthorizationMatrixTest {
                 // The leader authorizes batches; other replicas only redirect to it.
                 for (ManagedChannel broker : name.endsWith("/Produce") ? brokers.subList(0, 1) : brokers) {
                     for (TestUser caller : TestUser.values()) {
-                        String response = outcome(broker, method, row.request, headers(caller));
-                        String expected =
-                                row.requirement == Requirement.NOTHING || caller.granted.contains(row.requirement)
-                                        ? "LET IN"
-                                        : caller.isUser() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
+                        String response = authorizationOutcome(broker, method, row.request, headers(caller));
+                        String expected = row.requirement == Requirement.NOTHING
+                                        || caller.grantedPermissions.contains(row.requirement)
+                                ? "LET IN"
+                                : caller.hasValidCredentials() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
                         if (!response.equals(expected)) {
                             wrong.add(name + " " + caller + ": " + response + " instead of " + expected);
                         }
@@ -390,15 +391,15 @@ class RpcAuthorizationMatrixTest {
         assertThat(wrong).isEmpty();
         assertThat(seen).containsAll(rows.keySet());
         for (TestUser caller : List.of(TestUser.STRANGER, TestUser.WITHOUT_RIGHTS)) {
-            expectRouteBackForPython(brokers.get(1), caller);
-            expectRouteBackForPython(channel(cluster.namesrv().clientAddress()), caller);
+            assertPythonGetsPlaceholderRoute(brokers.get(1), caller);
+            assertPythonGetsPlaceholderRoute(channel(cluster.namesrv().clientAddress()), caller);
         }
     }
 
     /** The Python client hides route errors, so it gets a placeholder route, and the error with its next request. */
-    private static void expectRouteBackForPython(ManagedChannel server, TestUser caller) {
+    private static void assertPythonGetsPlaceholderRoute(ManagedChannel server, TestUser caller) {
         Metadata headers = headers(caller);
-        headers.put(key("x-mq-language"), "PYTHON");
+        headers.put(headerKey("x-mq-language"), "PYTHON");
         Endpoints asked = Endpoints.newBuilder()
                 .addAddresses(Address.newBuilder().setHost("asked").setPort(1))
                 .build();
@@ -419,7 +420,7 @@ class RpcAuthorizationMatrixTest {
     /** Also of a replica that does not lead, and in every mode of access control. */
     @Test
     void adminCallsOnTheClientPortFollowUserPermissions() throws Exception {
-        Map<String, Row> rows = operatorRows();
+        Map<String, Row> rows = adminRpcRows();
         int leader = cluster.awaitLeader();
         List<ManagedChannel> brokers = List.of(
                 channel(cluster.broker(leader % 3 + 1).clientAddress()),
@@ -435,13 +436,13 @@ class RpcAuthorizationMatrixTest {
             for (ManagedChannel broker : brokers) {
                 for (TestUser caller : TestUser.values()) {
                     // The topic is needed until all others were asked.
-                    if (name.endsWith("/DeleteTopic") && caller.granted.contains(row.requirement)) {
+                    if (name.endsWith("/DeleteTopic") && caller.grantedPermissions.contains(row.requirement)) {
                         continue;
                     }
-                    String response = outcome(broker, method, row.request, headers(caller));
-                    String expected = caller.granted.contains(row.requirement)
+                    String response = authorizationOutcome(broker, method, row.request, headers(caller));
+                    String expected = caller.grantedPermissions.contains(row.requirement)
                             ? "LET IN"
-                            : caller.isUser() ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
+                            : caller.hasValidCredentials() ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
                     if (!response.equals(expected)) {
                         wrong.add(name + " " + caller + ": " + response + " instead of " + expected);
                     }
@@ -454,11 +455,11 @@ class RpcAuthorizationMatrixTest {
                         .filter(row -> row.requirement == Requirement.TO_MANAGE)
                         .count()
                 - 2;
-        await().untilAsserted(() -> assertThat(changesOf(TestUser.MANAGER))
+        await().untilAsserted(() -> assertThat(auditedChangesBy(TestUser.MANAGER))
                 .hasSize((int) (2 * managed))
                 .allMatch(change -> change.hasOutcome()
                         && !change.getNote().getBy().getAddress().isEmpty()));
-        assertThat(changesOf(TestUser.WATCHER)).isEmpty();
+        assertThat(auditedChangesBy(TestUser.WATCHER)).isEmpty();
         await().untilAsserted(() -> assertThat(auditEvents(NoteKind.NOTE_KIND_REFUSED))
                 .contains("WATCHER create topic topic:orders", "MANAGER list changes "));
         await().untilAsserted(
@@ -476,7 +477,7 @@ class RpcAuthorizationMatrixTest {
                 .toList();
     }
 
-    private List<NotedChange> changesOf(TestUser caller) throws Exception {
+    private List<NotedChange> auditedChangesBy(TestUser caller) throws Exception {
         return cluster.admin(1).listChanges(ListChangesRequest.getDefaultInstance()).getChangesList().stream()
                 .filter(change -> change.getNote().getBy().getUser().equals(caller.name()))
                 .toList();
@@ -544,7 +545,8 @@ class RpcAuthorizationMatrixTest {
             case "argosy.v1.Classic" -> {
                 // Servers call it within themselves; it is on no port.
                 ManagedChannel clientPort = channel(cluster.broker(1).clientAddress());
-                String response = outcome(clientPort, method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
+                String response = authorizationOutcome(
+                        clientPort, method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
                 return response.equals("UNIMPLEMENTED")
                         ? List.of()
                         : List.of(method.getFullMethodName() + " on the port for clients: " + response);
@@ -556,9 +558,10 @@ class RpcAuthorizationMatrixTest {
                 return List.of("no row for " + method.getFullMethodName());
             }
         }
-        String withAnother =
-                outcome(wrongSecretChannel(port), method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
-        String inPlaintext = outcome(channel(port), method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
+        String withAnother = authorizationOutcome(
+                wrongSecretChannel(port), method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
+        String inPlaintext =
+                authorizationOutcome(channel(port), method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
         return withAnother.equals("UNAUTHENTICATED") && inPlaintext.equals("UNAVAILABLE")
                 ? List.of()
                 : List.of(method.getFullMethodName() + " with another cluster secret: " + withAnother
@@ -572,19 +575,19 @@ class RpcAuthorizationMatrixTest {
     private ManagedChannel channel(HostPort address) {
         return channels.computeIfAbsent(
                 address,
-                to -> PeerEndpoints.channel(InetSocketAddress.createUnresolved(to.host(), to.port()), 1 << 20)
+                to -> PeerEndpoints.channelBuilder(InetSocketAddress.createUnresolved(to.host(), to.port()), 1 << 20)
                         .build());
     }
 
     static Metadata headers(TestUser caller) {
         Metadata headers = new Metadata();
-        headers.put(key("x-mq-client-id"), "client-of-" + caller);
-        headers.put(key("x-mq-language"), "JAVA");
+        headers.put(headerKey("x-mq-client-id"), "client-of-" + caller);
+        headers.put(headerKey("x-mq-language"), "JAVA");
         if (caller != TestUser.STRANGER) {
             String date = DATE.format(Instant.now());
-            headers.put(key("x-mq-date-time"), date);
+            headers.put(headerKey("x-mq-date-time"), date);
             headers.put(
-                    key("authorization"),
+                    headerKey("authorization"),
                     "MQv2-HMAC-SHA1 Credential=" + (caller == TestUser.FORGER ? TestUser.SUPERUSER : caller)
                             + ", SignedHeaders=x-mq-date-time, Signature="
                             + sign(caller == TestUser.FORGER ? "guessed" : SECRET, date));
@@ -592,7 +595,7 @@ class RpcAuthorizationMatrixTest {
         return headers;
     }
 
-    private static Metadata.Key<String> key(String name) {
+    private static Metadata.Key<String> headerKey(String name) {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
@@ -607,7 +610,7 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** Returns the code of an authorization or transport error, or LET IN. */
-    static <Q, A> String outcome(
+    static <Q, A> String authorizationOutcome(
             ManagedChannel channel, MethodDescriptor<Q, A> method, MessageLite request, Metadata headers) {
         CompletableFuture<String> response = new CompletableFuture<>();
         ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS));
@@ -615,7 +618,7 @@ class RpcAuthorizationMatrixTest {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(A message) {
-                        response.complete(code((Message) message)
+                        response.complete(statusCodeOf((Message) message)
                                 .filter(code -> code == Code.UNAUTHORIZED || code == Code.FORBIDDEN)
                                 .map(Enum::name)
                                 .orElse("LET IN"));
@@ -638,7 +641,7 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** Calls have a status, streams of batches the number of a code. */
-    private static Optional<Code> code(Message response) {
+    private static Optional<Code> statusCodeOf(Message response) {
         FieldDescriptor status = response.getDescriptorForType().findFieldByName("status");
         if (status != null) {
             return response.getField(status) instanceof Status said ? Optional.of(said.getCode()) : Optional.empty();

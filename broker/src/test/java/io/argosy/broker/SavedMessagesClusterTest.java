@@ -37,7 +37,7 @@ final class SavedMessagesClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long LOG_BYTES_MAX = 16 << 20;
     private static final int QUEUES = 8;
-    private static final int COUNT = 48;
+    private static final int MESSAGE_COUNT = 48;
 
     @TempDir
     private Path directory;
@@ -47,7 +47,7 @@ final class SavedMessagesClusterTest {
         RaftConfig.ReplicationLimits limits = RaftConfig.ReplicationLimits.DEFAULT;
         var smallCache = new RaftConfig.ReplicationLimits(
                 limits.batchBytesMax(),
-                limits.windowBytes(),
+                limits.inflightBytesMax(),
                 limits.uncommittedBytesMax(),
                 256 << 10,
                 limits.readerThreads(),
@@ -59,12 +59,12 @@ final class SavedMessagesClusterTest {
             int leader = cluster.awaitLeader();
             int late = leader % 3 + 1;
             AdminGrpc.AdminBlockingStub admin = cluster.admin(leader);
-            create(admin, client, "wide", TopicType.TOPIC_TYPE_NORMAL);
-            create(admin, client, "steps", TopicType.TOPIC_TYPE_FIFO);
-            create(admin, client, "claims", TopicType.TOPIC_TYPE_NORMAL);
+            createTopic(admin, client, "wide", TopicType.TOPIC_TYPE_NORMAL);
+            createTopic(admin, client, "steps", TopicType.TOPIC_TYPE_FIFO);
+            createTopic(admin, client, "claims", TopicType.TOPIC_TYPE_NORMAL);
             RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
             try (var producer = orders.producer()) {
-                orders.send(producer, 0, COUNT);
+                orders.send(producer, 0, MESSAGE_COUNT);
             }
             sendToQuietTopics(client);
             deadLetterTwoAndRedriveOne(admin, client);
@@ -82,17 +82,17 @@ final class SavedMessagesClusterTest {
             cluster.transferLeadership(late);
             assertThat(cluster.broker(late).node().status().firstIndex()).isGreaterThan(quietUpTo);
 
-            assertThat(pull(client, "wide")).isEqualTo(numbersByQueue());
+            assertThat(pull(client, "wide")).isEqualTo(expectedMessageNumbersByQueue());
             assertThat(pull(client, "steps").values().stream()
                             .mapToInt(List::size)
                             .sum())
-                    .isEqualTo(COUNT);
-            assertThat(orders.receive(COUNT))
-                    .containsExactlyInAnyOrderElementsOf(IntStream.range(0, COUNT)
-                            .mapToObj(RocketMqGrpcOrders::text)
+                    .isEqualTo(MESSAGE_COUNT);
+            assertThat(orders.receive(MESSAGE_COUNT))
+                    .containsExactlyInAnyOrderElementsOf(IntStream.range(0, MESSAGE_COUNT)
+                            .mapToObj(RocketMqGrpcOrders::orderBody)
                             .toList());
-            assertThat(consume(client, "walkers", "steps", COUNT))
-                    .isEqualTo(IntStream.range(0, COUNT)
+            assertThat(consume(client, "walkers", "steps", MESSAGE_COUNT))
+                    .isEqualTo(IntStream.range(0, MESSAGE_COUNT)
                             .mapToObj(Integer::toString)
                             .toList());
             assertThat(consume(client, "clerks", "claims", 1)).containsExactly("first claim");
@@ -104,7 +104,8 @@ final class SavedMessagesClusterTest {
         }
     }
 
-    private static void create(AdminGrpc.AdminBlockingStub admin, ArgosyClient client, String name, TopicType type) {
+    private static void createTopic(
+            AdminGrpc.AdminBlockingStub admin, ArgosyClient client, String name, TopicType type) {
         CreateTopicRequest request = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(QUEUES)
@@ -120,7 +121,7 @@ final class SavedMessagesClusterTest {
                 .compression(Compression.LZ4)
                 .linger(Duration.ofMinutes(1))
                 .build()) {
-            for (int i = 0; i < COUNT; i++) {
+            for (int i = 0; i < MESSAGE_COUNT; i++) {
                 byte[] body = Integer.toString(i).getBytes(UTF_8);
                 producer.sendOneWay(
                         Message.builder("wide", body).queueIndex(i % QUEUES).build());
@@ -162,9 +163,9 @@ final class SavedMessagesClusterTest {
         await().until(() -> admin.redriveToGroup(request).getMoved() == 1);
     }
 
-    private static Map<Integer, List<Integer>> numbersByQueue() {
+    private static Map<Integer, List<Integer>> expectedMessageNumbersByQueue() {
         Map<Integer, List<Integer>> numbers = new HashMap<>();
-        IntStream.range(0, COUNT)
+        IntStream.range(0, MESSAGE_COUNT)
                 .forEach(i -> numbers.computeIfAbsent(i % QUEUES, queue -> new ArrayList<>())
                         .add(i));
         return numbers;
@@ -175,7 +176,7 @@ final class SavedMessagesClusterTest {
         Map<Integer, List<Integer>> numbers = new HashMap<>();
         try (PullConsumer consumer = client.pullConsumer("puller").build()) {
             client.queues(topic).forEach(queue -> consumer.assign(queue, 0));
-            for (int read = 0; read < COUNT; ) {
+            for (int read = 0; read < MESSAGE_COUNT; ) {
                 List<ReceivedMessage> messages = consumer.poll(TIMEOUT);
                 assertThat(messages).isNotEmpty();
                 for (ReceivedMessage message : messages) {

@@ -24,7 +24,7 @@ record ServedMetrics(List<Sample> samples) {
 
     record Sample(String name, Set<String> labels, double value) {}
 
-    static String text(HostPort opsPort) throws IOException, InterruptedException {
+    static String scrape(HostPort opsPort) throws IOException, InterruptedException {
         return HttpClient.newHttpClient()
                 .send(
                         HttpRequest.newBuilder(URI.create("http://" + opsPort + "/metrics"))

@@ -29,18 +29,18 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     private final StateMachine stateMachine;
     private final List<LogEntry> entries = new ArrayList<>();
-    private final Queue<PendingProposal> waiting = new ArrayDeque<>();
+    private final Queue<PendingProposal> pendingProposals = new ArrayDeque<>();
     private Optional<ProposeResult> rejection = Optional.empty();
     private boolean commitsPaused;
-    private long lostUpTo;
+    private long lastUnreadableIndex;
     private long logBytes;
     private boolean applying;
     private boolean cacheEnabled = true;
     private final Set<Object> readBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean leading = true;
-    private boolean setRejectsWrites;
+    private boolean rejectsWrites;
     private long term = 1;
-    private long inheritedIndex;
+    private long lastInheritedLogIndex;
     private long firstIndex = 1;
     private Optional<Membership> membership = Optional.empty();
 
@@ -75,15 +75,15 @@ public final class SingleNodeRaft extends StubRaftNode {
         synchronized (this) {
             commitsPaused = false;
         }
-        drain();
+        commitPendingProposals();
     }
 
     /** From now on every proposal gets this answer and enters no log. */
-    public synchronized void rejectWith(ProposeResult result) {
+    public synchronized void rejectProposalsWith(ProposeResult result) {
         rejection = Optional.of(result);
     }
 
-    public synchronized void acceptAll() {
+    public synchronized void acceptAllProposals() {
         rejection = Optional.empty();
     }
 
@@ -93,7 +93,7 @@ public final class SingleNodeRaft extends StubRaftNode {
     }
 
     /** Whether {@link LogReader#cachedEntry} finds entries. */
-    public synchronized void cacheEntries(boolean yes) {
+    public synchronized void setCacheEnabled(boolean yes) {
         cacheEnabled = yes;
     }
 
@@ -107,7 +107,7 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     /** Entries up to the index cannot be read, until this is called with a lower one. */
     public synchronized void makeUnreadableUpTo(long index) {
-        lostUpTo = index;
+        lastUnreadableIndex = index;
     }
 
     /** Proposals are refused with NotLeader while not leading. */
@@ -125,8 +125,8 @@ public final class SingleNodeRaft extends StubRaftNode {
     public synchronized void becomeLeaderWithEntry(ByteBuffer payload) {
         setLeader(true);
         pauseCommits();
-        waiting.add(new PendingProposal(payload, LogEntry.crcOf(payload), result -> {}));
-        inheritedIndex = lastIndex() + waiting.size();
+        pendingProposals.add(new PendingProposal(payload, LogEntry.crcOf(payload), result -> {}));
+        lastInheritedLogIndex = lastIndex() + pendingProposals.size();
     }
 
     /** Others belong to the group as well, and do nothing. */
@@ -143,14 +143,14 @@ public final class SingleNodeRaft extends StubRaftNode {
         synchronized (this) {
             rejected = leading ? rejection : Optional.of(new ProposeResult.NotLeader(Optional.empty()));
             if (rejected.isEmpty()) {
-                waiting.add(new PendingProposal(payload, payloadCrc, listener));
+                pendingProposals.add(new PendingProposal(payload, payloadCrc, listener));
             }
         }
         rejected.ifPresent(listener);
-        drain();
+        commitPendingProposals();
     }
 
-    private void drain() {
+    private void commitPendingProposals() {
         synchronized (this) {
             if (applying) {
                 return; // the one that applies, up the stack or on another thread, takes it
@@ -163,7 +163,8 @@ public final class SingleNodeRaft extends StubRaftNode {
     }
 
     private synchronized Optional<PendingProposal> nextProposal() {
-        Optional<PendingProposal> next = commitsPaused ? Optional.empty() : Optional.ofNullable(waiting.poll());
+        Optional<PendingProposal> next =
+                commitsPaused ? Optional.empty() : Optional.ofNullable(pendingProposals.poll());
         applying = next.isPresent();
         return next;
     }
@@ -204,10 +205,10 @@ public final class SingleNodeRaft extends StubRaftNode {
                 term,
                 leading ? Optional.of(SELF) : Optional.empty(),
                 firstIndex,
-                Math.max(last, inheritedIndex),
+                Math.max(last, lastInheritedLogIndex),
                 last,
                 logBytes,
-                setRejectsWrites,
+                rejectsWrites,
                 membership,
                 List.of());
     }
@@ -219,7 +220,7 @@ public final class SingleNodeRaft extends StubRaftNode {
 
     @Override
     public synchronized void setRejectsWrites(boolean rejects) {
-        setRejectsWrites = rejects;
+        rejectsWrites = rejects;
     }
 
     @Override
@@ -240,7 +241,7 @@ public final class SingleNodeRaft extends StubRaftNode {
         }
 
         @Override
-        public long indexAfterBytes(long bytes) {
+        public long trimIndexToFreeBytes(long bytes) {
             synchronized (SingleNodeRaft.this) {
                 long index = firstIndex;
                 for (long left = bytes; left > 0 && index < lastIndex(); index++) {
@@ -253,7 +254,7 @@ public final class SingleNodeRaft extends StubRaftNode {
         @Override
         public Optional<LogEntry> cachedEntry(long index) {
             synchronized (SingleNodeRaft.this) {
-                return cacheEnabled && index > lostUpTo && index >= firstIndex && index <= lastIndex()
+                return cacheEnabled && index > lastUnreadableIndex && index >= firstIndex && index <= lastIndex()
                         ? Optional.of(entries.get((int) (index - firstIndex)))
                         : Optional.empty();
             }
@@ -290,7 +291,7 @@ public final class SingleNodeRaft extends StubRaftNode {
                 if (fromIndex < firstIndex) {
                     throw new TrimmedException("entry " + fromIndex + " is below " + firstIndex);
                 }
-                if (fromIndex <= lostUpTo) {
+                if (fromIndex <= lastUnreadableIndex) {
                     throw new CorruptEntryException("entry " + fromIndex + " is damaged");
                 }
                 List<LogEntry> read = new ArrayList<>();

@@ -70,7 +70,7 @@ final class StateCorruptionClusterTest {
             cluster.awaitLeader();
             assertThat(new HashSet<>(orders.receive(20)))
                     .isEqualTo(IntStream.range(0, 20)
-                            .mapToObj(RocketMqGrpcOrders::text)
+                            .mapToObj(RocketMqGrpcOrders::orderBody)
                             .collect(Collectors.toSet()));
         }
     }

@@ -59,8 +59,8 @@ final class StoppedReplica implements AutoCloseable {
 
     /** A snapshot that waits in the folder is taken over. */
     static StoppedReplica open(Path directory, RaftConfig.StorageConfig config) throws IOException {
-        DiskReplicaStore store =
-                DiskReplicaStore.openWithoutThread(new FileSystemDisk(), directory, config, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openWithoutMaintenanceThread(
+                new FileSystemDisk(), directory, config, UUID::randomUUID);
         StoppedReplica replica =
                 new StoppedReplica(store, RocksStateStore.open(directory.resolve("state"), STATE_MEMORY_BYTES));
         if (store.publishedSnapshot().isPresent()) {
@@ -119,12 +119,12 @@ final class StoppedReplica implements AutoCloseable {
         return HexFormat.of().formatHex(bytes);
     }
 
-    List<String> rows() {
-        return rows(state);
+    List<String> dumpStoreRows() {
+        return dumpStoreRows(state);
     }
 
     /** Every key and value of the store, in hexadecimal. */
-    static List<String> rows(StateStore store) {
+    static List<String> dumpStoreRows(StateStore store) {
         List<String> lines = new ArrayList<>();
         byte[] end = new byte[64];
         Arrays.fill(end, (byte) 0xff);
@@ -148,38 +148,39 @@ final class StoppedReplica implements AutoCloseable {
         }
         List<String> lines = new ArrayList<>();
         QueueReader reader = new QueueReader(
-                new MessageLog(() -> new StoredLog(store.log())), replicated.topics(), replicated.saved());
+                new MessageLog(() -> new StoredLog(store.log())), replicated.topics(), replicated.savedMessages());
         for (TopicView topic : replicated.topics().all()) {
             lines.add("topic " + topic.name() + " id " + topic.topicId() + " queues " + topic.queueCount()
                     + " retention " + topic.retention());
             for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-                lines.addAll(queue(topic, queueId, reader));
+                lines.addAll(dumpQueue(topic, queueId, reader));
             }
         }
-        for (String name : replicated.progress().groups()) {
-            var group = replicated.progress().group(name).orElseThrow();
+        for (String name : replicated.consumerGroups().groups()) {
+            var group = replicated.consumerGroups().group(name).orElseThrow();
             lines.add("group " + name + " id " + group.groupId() + " since " + group.createdMillis() + " clients "
                     + group.clientIds().size());
             for (var queue : group.queues()) {
                 if (replicated
-                        .progress()
-                        .copyOf(new GroupQueueKey(name, queue.topicId(), queue.queueId()))
+                        .consumerGroups()
+                        .copyProgress(new GroupQueueKey(name, queue.topicId(), queue.queueId()))
                         .isEmpty()) {
                     continue; // Nothing is stored for a queue that the consumer group has not started.
                 }
                 lines.add("progress " + name + " topic " + queue.topicId() + " queue " + queue.queueId() + " base "
-                        + queue.base() + " above " + queue.ackedAboveBase() + " in flight " + queue.inFlight() + " lag "
+                        + queue.baseOffset() + " above " + queue.ackedAboveBase() + " in flight " + queue.inFlight()
+                        + " lag "
                         + queue.lag() + " pulled " + queue.pullOffset());
             }
             for (TopicView topic : replicated.topics().all()) {
                 replicated
-                        .progress()
+                        .consumerGroups()
                         .retainedFilters(name, topic.topicId())
                         .forEach(filter -> lines.add("filter " + name + " topic " + topic.name() + " "
                                 + filter.expression() + " used " + filter.lastUsedMillis()));
             }
         }
-        lines.addAll(changes());
+        lines.addAll(dumpAuditEvents());
         if (replicated.settings().current().isPresent()) {
             var settings = replicated.settings().current().get();
             var version = settings.version();
@@ -192,9 +193,9 @@ final class StoppedReplica implements AutoCloseable {
         return lines;
     }
 
-    private List<String> changes() throws InvalidProtocolBufferException {
+    private List<String> dumpAuditEvents() throws InvalidProtocolBufferException {
         List<String> lines = new ArrayList<>();
-        for (AuditLog.AuditEvent change : replicated.changes().newestEvents(0, 0, AuditLog.EVENTS_MAX)) {
+        for (AuditLog.AuditEvent change : replicated.auditLog().newestEvents(0, 0, AuditLog.EVENTS_MAX)) {
             ChangeNote note = ChangeNote.parseFrom(change.details());
             ChangeOutcome outcome = change.outcome().isPresent()
                     ? ChangeOutcome.parseFrom(change.outcome().get())
@@ -206,7 +207,7 @@ final class StoppedReplica implements AutoCloseable {
         return lines;
     }
 
-    private List<String> queue(TopicView topic, int queueId, QueueReader reader) {
+    private List<String> dumpQueue(TopicView topic, int queueId, QueueReader reader) {
         var queues = replicated.queues();
         List<String> lines = new ArrayList<>();
         lines.add("queue " + topic.name() + "/" + queueId + " from " + queues.minOffset(topic.topicId(), queueId)
@@ -214,7 +215,7 @@ final class StoppedReplica implements AutoCloseable {
         List<ConsecutiveMessageRange> here = new ArrayList<>();
         for (ConsecutiveMessageRange range : queues.locate(topic.topicId(), queueId, 0, Integer.MAX_VALUE)) {
             if (range.logIndex() >= store.log().firstIndex()
-                    || replicated.saved().contains(topic.topicId(), queueId, range.baseOffset())) {
+                    || replicated.savedMessages().contains(topic.topicId(), queueId, range.baseOffset())) {
                 here.add(range);
             } else { // after a snapshot, until the older log is fetched
                 lines.add("only others have " + topic.name() + "/" + queueId + " " + range);
@@ -260,8 +261,8 @@ final class StoppedReplica implements AutoCloseable {
         }
 
         @Override
-        public long indexAfterBytes(long bytes) {
-            return log.indexAfterBytes(bytes);
+        public long trimIndexToFreeBytes(long bytes) {
+            return log.trimIndexToFreeBytes(bytes);
         }
 
         @Override

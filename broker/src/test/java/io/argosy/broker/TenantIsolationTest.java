@@ -71,7 +71,7 @@ final class TenantIsolationTest {
     private static final int GET_ROUTE_CODE = 105;
     private static final int LIST_TOPICS = 206;
     private static final int DELETE_TOPIC = 215;
-    private static final int REDELIVER = 309;
+    private static final int CONSUME_MESSAGE_DIRECTLY = 309;
 
     private static final String BODY = "confidential";
     private static final Map<String, String> TOPIC_FIELDS = Map.of("topic", "orders");
@@ -88,7 +88,7 @@ final class TenantIsolationTest {
     void start() throws Exception {
         server = new FileConfiguredBroker(directory);
         port = server.channel(server.broker.clientAddress());
-        assertOk(replaceSettings(server.admin(), settings(), 1));
+        assertOk(replaceSettings(server.adminChannel(), settings(), 1));
         await().ignoreExceptions().until(() -> send(SUPERUSER, "orders").getCode() == Code.OK);
     }
 
@@ -126,33 +126,36 @@ final class TenantIsolationTest {
         assertThat(send(SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
         int topicId = delete("hr");
 
-        assertThat(find(TestUser.MANAGER, "hr")).singleElement().satisfies(found -> {
+        assertThat(findMessage(TestUser.MANAGER, "hr")).singleElement().satisfies(found -> {
             assertThat(found.getLacks()).isEqualTo("subscribe topic:hr");
             assertThat(found.getMessage().toStringUtf8()).doesNotContain(BODY);
         });
-        assertThat(explain(TestUser.MANAGER, "hr").getLacks()).isEqualTo("subscribe topic:hr");
-        assertThat(explain(TestUser.MANAGER, "hr").getMessage().toStringUtf8()).doesNotContain(BODY);
-        assertThat(find(SUPERUSER, "hr").get(0).getMessage().toStringUtf8()).contains(BODY);
+        assertThat(explainMessage(TestUser.MANAGER, "hr").getLacks()).isEqualTo("subscribe topic:hr");
+        assertThat(explainMessage(TestUser.MANAGER, "hr").getMessage().toStringUtf8())
+                .doesNotContain(BODY);
+        assertThat(findMessage(SUPERUSER, "hr").get(0).getMessage().toStringUtf8())
+                .contains(BODY);
         awaitAudit(NoteKind.NOTE_KIND_READ, "SUPERUSER read messages topic:hr");
 
         var request = PurgeTopicRequest.newBuilder().setName("hr").setId(topicId);
-        assertOk(server.admin().purgeTopic(request.build()).getStatus());
+        assertOk(server.adminChannel().purgeTopic(request.build()).getStatus());
 
-        assertThat(find(TestUser.MANAGER, "hr")).isEmpty();
-        assertThat(explain(TestUser.MANAGER, "hr").getMessage().toStringUtf8()).isEmpty();
-        assertThat(explain(SUPERUSER, "hr").getMessage().toStringUtf8()).contains(BODY);
+        assertThat(findMessage(TestUser.MANAGER, "hr")).isEmpty();
+        assertThat(explainMessage(TestUser.MANAGER, "hr").getMessage().toStringUtf8())
+                .isEmpty();
+        assertThat(explainMessage(SUPERUSER, "hr").getMessage().toStringUtf8()).contains(BODY);
     }
 
     @Test
-    void signatureOfARouteLookupDoesNotAuthorizeAdminRequestsIfTheUserHasThemDisabled() throws Exception {
-        Map<String, String> lookup = signed(TestUser.MANAGER.name(), TOPIC_FIELDS);
+    void replayedRouteSignatureCannotAuthorizeAdminRequestsThatAreDisabledForTheUser() throws Exception {
+        Map<String, String> lookup = signedFields(TestUser.MANAGER.name(), TOPIC_FIELDS);
 
         assertThat(call(GET_ROUTE_CODE, lookup)).contains("queueDatas");
         assertThat(call(DELETE_TOPIC, lookup)).contains("--remoting-admin true");
         assertThat(call(LIST_TOPICS, lookup)).contains("--remoting-admin true");
 
-        assertThat(call(LIST_TOPICS, signed(SUPERUSER.name(), Map.of()))).contains("\"orders\"");
-        assertOk(create(TestUser.MANAGER, "created-over-grpc"));
+        assertThat(call(LIST_TOPICS, signedFields(SUPERUSER.name(), Map.of()))).contains("\"orders\"");
+        assertOk(createTopic(TestUser.MANAGER, "created-over-grpc"));
         awaitAudit(NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
     }
 
@@ -160,10 +163,10 @@ final class TenantIsolationTest {
     void remotingSearchesAndTheirRejectionsAreAudited() throws Exception {
         String user = WITHOUT_RIGHTS.name();
 
-        assertThat(call(QUERY_MESSAGE, signed("searcher", KEY_QUERY))).contains(BODY);
-        assertThat(call(VIEW_MESSAGE, signed("viewer", OFFSET_QUERY))).contains(BODY);
-        assertThat(call(QUERY_MESSAGE, signed(user, KEY_QUERY))).contains("lacks the permission");
-        assertThat(call(REDELIVER, signed(user, Map.of("consumerGroup", "billing"))))
+        assertThat(call(QUERY_MESSAGE, signedFields("searcher", KEY_QUERY))).contains(BODY);
+        assertThat(call(VIEW_MESSAGE, signedFields("viewer", OFFSET_QUERY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signedFields(user, KEY_QUERY))).contains("lacks the permission");
+        assertThat(call(CONSUME_MESSAGE_DIRECTLY, signedFields(user, Map.of("consumerGroup", "billing"))))
                 .contains("lacks the permission");
 
         awaitAudit(NoteKind.NOTE_KIND_READ, "searcher read messages topic:orders", "viewer read messages topic:orders");
@@ -174,10 +177,11 @@ final class TenantIsolationTest {
     void searchIsAcceptedWhetherOrNotItsUniqueKeyFlagIsSigned() throws Exception {
         Map<String, String> withFlag = new HashMap<>(KEY_QUERY);
         withFlag.put("_UNIQUE_KEY_QUERY", "false");
-        Map<String, String> ofVersion493 = signed(SUPERUSER.name(), KEY_QUERY);
+        Map<String, String> ofVersion493 = signedFields(SUPERUSER.name(), KEY_QUERY);
         ofVersion493.put("_UNIQUE_KEY_QUERY", "false");
 
-        assertThat(call(QUERY_MESSAGE, signed(SUPERUSER.name(), withFlag))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signedFields(SUPERUSER.name(), withFlag)))
+                .contains(BODY);
         assertThat(call(QUERY_MESSAGE, ofVersion493)).contains(BODY);
         ofVersion493.put("maxNum", "1");
         assertThat(call(QUERY_MESSAGE, ofVersion493)).contains("with this secret");
@@ -186,10 +190,10 @@ final class TenantIsolationTest {
     @Test
     void failedLoginIsAuditedAndBlocksFurtherLoginsOnItsConnectionUntilAnswered() throws Exception {
         Map<String, String> wrong = RemotingSocket.signedFields("viewer", "guessed", Map.of(), ByteString.EMPTY);
-        Map<String, String> right = signed(SUPERUSER.name(), TOPIC_FIELDS);
+        Map<String, String> right = signedFields(SUPERUSER.name(), TOPIC_FIELDS);
         try (RemotingSocket socket =
                 new RemotingSocket(server.broker.clientAddress().toString())) {
-            assertThat(socket.call(GET_ROUTE_CODE, right, "").text()).contains("queueDatas");
+            assertThat(socket.call(GET_ROUTE_CODE, right, "").bodyText()).contains("queueDatas");
 
             socket.write(
                     RemotingFrame.request(LIST_TOPICS, 7, false, wrong, ByteString.EMPTY),
@@ -198,7 +202,7 @@ final class TenantIsolationTest {
             assertThat(socket.nextFrame().toString()).contains("opaque=8,", "with this secret");
             assertThat(call(GET_ROUTE_CODE, right)).as("on another connection").contains("queueDatas");
             assertThat(socket.nextFrame().toString()).contains("opaque=7,", "with this secret");
-            assertThat(socket.call(GET_ROUTE_CODE, right, "").text()).contains("queueDatas");
+            assertThat(socket.call(GET_ROUTE_CODE, right, "").bodyText()).contains("queueDatas");
         }
         assertThat(call(
                         GET_ROUTE_CODE,
@@ -210,34 +214,36 @@ final class TenantIsolationTest {
     /** The first message uses up a quota of one byte per second for a minute. */
     @Test
     void remotingSearchesCountTowardTheQuotaOfTheirUserAlone() throws Exception {
-        assertThat(call(QUERY_MESSAGE, signed(WATCHER.name(), KEY_QUERY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signedFields(WATCHER.name(), KEY_QUERY))).contains(BODY);
 
-        assertThat(call(QUERY_MESSAGE, signed(WATCHER.name(), KEY_QUERY))).contains("quota bytes-out");
-        assertThat(call(VIEW_MESSAGE, signed(WATCHER.name(), OFFSET_QUERY))).contains("quota bytes-out");
-        assertThat(call(QUERY_MESSAGE, signed(SUPERUSER.name(), KEY_QUERY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signedFields(WATCHER.name(), KEY_QUERY))).contains("quota bytes-out");
+        assertThat(call(VIEW_MESSAGE, signedFields(WATCHER.name(), OFFSET_QUERY)))
+                .contains("quota bytes-out");
+        assertThat(call(QUERY_MESSAGE, signedFields(SUPERUSER.name(), KEY_QUERY)))
+                .contains(BODY);
     }
 
     @Test
     void everyWayToCreateATopicIsLimitedByTheQuota() {
-        assertOk(create(SUPERUSER, "shop-deleted"));
+        assertOk(createTopic(SUPERUSER, "shop-deleted"));
         UndeleteRequest undelete = UndeleteRequest.newBuilder()
                 .setName("shop-deleted")
                 .setId(delete("shop-deleted"))
                 .build();
-        assertOk(create(SUPERUSER, "shop-1"));
+        assertOk(createTopic(SUPERUSER, "shop-1"));
         assertThat(send(TestUser.WRITER, "shop-2").getCode()).isEqualTo(Code.OK);
 
         assertThat(send(TestUser.WRITER, "shop-3").getCode()).isEqualTo(Code.FORBIDDEN);
         assertThat(List.of(
                         send(TestUser.WRITER, "shop-3").getMessage(),
-                        create(TestUser.WRITER, "shop-4").getMessage(),
+                        createTopic(TestUser.WRITER, "shop-4").getMessage(),
                         admin(TestUser.WRITER)
                                 .undeleteTopic(undelete)
                                 .getStatus()
                                 .getMessage()))
                 .allSatisfy(error -> assertThat(error).contains("quota topics: 2", "--topics N"));
         assertThat(send(TestUser.WRITER, "shop-1").getCode()).isEqualTo(Code.OK);
-        assertOk(create(SUPERUSER, "shop-5"));
+        assertOk(createTopic(SUPERUSER, "shop-5"));
     }
 
     @Test
@@ -274,15 +280,15 @@ final class TenantIsolationTest {
             larger.addGrants(grant("viewer", GRANTED_ACTION_PUBLISH, topic));
             expected.addAll(List.of("grant viewer publish " + topic, "revoke viewer publish " + topic));
         }
-        assertOk(replaceSettings(server.admin(), larger.build(), 2));
-        assertOk(replaceSettings(server.admin(), settings(), 3));
+        assertOk(replaceSettings(server.adminChannel(), larger.build(), 2));
+        assertOk(replaceSettings(server.adminChannel(), settings(), 3));
 
         await().untilAsserted(() -> {
             var request = ListChangesRequest.newBuilder().addKinds(NoteKind.NOTE_KIND_RIGHTS);
-            ListChangesResponse first = server.admin().listChanges(request.build());
+            ListChangesResponse first = server.adminChannel().listChanges(request.build());
             List<NotedChange> events = new ArrayList<>(first.getChangesList());
             request.setBefore(events.get(events.size() - 1).getNumber());
-            events.addAll(server.admin().listChanges(request.build()).getChangesList());
+            events.addAll(server.adminChannel().listChanges(request.build()).getChangesList());
             events.stream()
                     .filter(event -> event.hasOutcome() && event.getOutcome().getCode() == AdminCode.ADMIN_CODE_OK)
                     .flatMap(event -> Stream.of(event.getNote().getDetails().split(", ")))
@@ -320,7 +326,7 @@ final class TenantIsolationTest {
         return client(TestUser.READER).updateOffset(request.build()).getStatus();
     }
 
-    private AdminStatus create(TestUser who, String topic) {
+    private AdminStatus createTopic(TestUser who, String topic) {
         return admin(who)
                 .createTopic(CreateTopicRequest.newBuilder().setName(topic).build())
                 .getStatus();
@@ -328,26 +334,26 @@ final class TenantIsolationTest {
 
     /** Returns the ID of the topic. */
     private int delete(String topic) {
-        int topicId = describeTopic(server.admin(), topic).getTopic().getTopicId();
-        assertOk(deleteTopic(server.admin(), topic));
+        int topicId = describeTopic(server.adminChannel(), topic).getTopic().getTopicId();
+        assertOk(deleteTopic(server.adminChannel(), topic));
         return topicId;
     }
 
-    private List<FoundMessage> find(TestUser who, String messageId) {
+    private List<FoundMessage> findMessage(TestUser who, String messageId) {
         return admin(who)
                 .findMessages(
                         FindMessagesRequest.newBuilder().setMessageId(messageId).build())
                 .getMessagesList();
     }
 
-    private ExplainMessageResponse explain(TestUser who, String messageId) {
+    private ExplainMessageResponse explainMessage(TestUser who, String messageId) {
         return admin(who)
                 .explainMessage(ExplainMessageRequest.newBuilder()
                         .setMessageId(messageId)
                         .build());
     }
 
-    private static Map<String, String> signed(String user, Map<String, String> fields) {
+    private static Map<String, String> signedFields(String user, Map<String, String> fields) {
         return RemotingSocket.signedFields(user, RpcAuthorizationMatrixTest.SECRET, fields, ByteString.EMPTY);
     }
 
@@ -355,17 +361,17 @@ final class TenantIsolationTest {
         try (RemotingSocket socket =
                 new RemotingSocket(server.broker.clientAddress().toString())) {
             RemotingSocket.Received response = socket.call(code, fields, "");
-            return response.remark() + response.text();
+            return response.remark() + response.bodyText();
         }
     }
 
     private void awaitAudit(NoteKind kind, String... events) {
         ListChangesRequest request =
                 ListChangesRequest.newBuilder().addKinds(kind).setLimit(100).build();
-        await().untilAsserted(
-                        () -> assertThat(server.admin().listChanges(request).getChangesList())
-                                .map(NotedChange::getNote)
-                                .map(note -> note.getBy().getUser() + ' ' + note.getAction() + ' ' + note.getResource())
-                                .contains(events));
+        await().untilAsserted(() -> assertThat(
+                        server.adminChannel().listChanges(request).getChangesList())
+                .map(NotedChange::getNote)
+                .map(note -> note.getBy().getUser() + ' ' + note.getAction() + ' ' + note.getResource())
+                .contains(events));
     }
 }

@@ -9,7 +9,7 @@ import static io.argosy.server.remoting.RemotingSocket.PULL_CODE;
 import static io.argosy.server.remoting.RemotingSocket.REPLY_CODE;
 import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.properties;
-import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.sendRequestFields;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -73,7 +73,7 @@ class TenantLimitsTest {
     private static final int NO_PERMISSION = 16;
 
     /** This user can publish to every topic, at one byte per second. */
-    private static final TestUser THROTTLED = TestUser.WRITER;
+    private static final TestUser THROTTLED_USER = TestUser.WRITER;
 
     @TempDir
     private static Path directory;
@@ -90,8 +90,8 @@ class TenantLimitsTest {
                         List.of(
                                 User.newBuilder().setName(SUPERUSER.name()).setSuperuser(true),
                                 User.newBuilder().setName(WITHOUT_RIGHTS.name()),
-                                User.newBuilder().setName(THROTTLED.name()).setBytesIn(1)))
-                .addGrants(grant(THROTTLED.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "topic:*"));
+                                User.newBuilder().setName(THROTTLED_USER.name()).setBytesIn(1)))
+                .addGrants(grant(THROTTLED_USER.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "topic:*"));
         new ClusterSettingsFixture(cluster).replace(settings.build());
         channel = ManagedChannelBuilder.forTarget(
                         cluster.broker(1).clientAddress().toString())
@@ -132,8 +132,8 @@ class TenantLimitsTest {
     @Test
     void remotingSendIsAuthorizedBeforeItIsUnpacked() throws Exception {
         try (RemotingSocket client = connect(WITHOUT_RIGHTS)) {
-            for (Map<String, String> fields :
-                    List.of(sendFields("orders", "sysFlag", "1"), sendFields("orders", "batch", "true"))) {
+            for (Map<String, String> fields : List.of(
+                    sendRequestFields("orders", "sysFlag", "1"), sendRequestFields("orders", "batch", "true"))) {
                 Received rejection = client.call(SEND_CODE, fields, "malformed");
 
                 assertThat(rejection.code()).isEqualTo(NO_PERMISSION);
@@ -145,10 +145,10 @@ class TenantLimitsTest {
     @Test
     void replyNeedsTheAddressFromItsRequestAndIsChargedLikeASend() throws Exception {
         try (RemotingSocket requester = connect(SUPERUSER);
-                RemotingSocket replier = connect(THROTTLED)) {
+                RemotingSocket replier = connect(THROTTLED_USER)) {
             requester.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
-            requester.call(SEND_CODE, sendFields("questions", "properties", request), "why");
+            requester.call(SEND_CODE, sendRequestFields("questions", "properties", request), "why");
             Matcher address = Pattern.compile("REPLY_TO_CLIENT\1([^\2]+)").matcher(pullFirst(requester, "questions"));
             assertThat(address.find()).isTrue();
             Map<String, String> reply = Map.of("properties", request.replace("host@7", address.group(1)));
@@ -161,7 +161,7 @@ class TenantLimitsTest {
 
             assertThat(List.of(
                             replier.call(REPLY_CODE, reply, "again"),
-                            replier.call(SEND_CODE, sendFields("questions", "sysFlag", "1"), "not unpacked")))
+                            replier.call(SEND_CODE, sendRequestFields("questions", "sysFlag", "1"), "not unpacked")))
                     .allSatisfy(rejection -> {
                         assertThat(rejection.code()).isEqualTo(SYSTEM_BUSY);
                         assertThat(rejection.remark()).contains("quota bytes-in");
@@ -172,15 +172,15 @@ class TenantLimitsTest {
     @Test
     void remotingSendToAQueueThatDoesNotExistIsRejected() throws Exception {
         try (RemotingSocket client = connect(SUPERUSER)) {
-            assertThat(client.call(SEND_CODE, sendFields("eight", "queueId", "7"), "last")
+            assertThat(client.call(SEND_CODE, sendRequestFields("eight", "queueId", "7"), "last")
                             .fields())
                     .containsEntry("queueId", "7");
 
             assertThat(List.of(
-                            client.call(SEND_CODE, sendFields("eight", "queueId", "8"), "beyond"),
+                            client.call(SEND_CODE, sendRequestFields("eight", "queueId", "8"), "beyond"),
                             client.call(
                                     SEND_CODE,
-                                    sendFields("eight", "queueId", "100", "batch", "true"),
+                                    sendRequestFields("eight", "queueId", "100", "batch", "true"),
                                     RemotingSocket.batchOf(2))))
                     .allSatisfy(rejection -> {
                         assertThat(rejection.code()).isEqualTo(RETRYABLE_ERROR);
@@ -190,16 +190,16 @@ class TenantLimitsTest {
     }
 
     @Test
-    void consumersOfBothProtocolsReadTheWiderAttributesOfRemotingProducers() throws Exception {
+    void remotingAttributesBeyondTheGrpcLimitsReachConsumersOfBothProtocols() throws Exception {
         Map<String, String> sent = new HashMap<>(Map.of("TAGS", "paid||sent", "KEYS", "a\tb c\nd"));
         for (int i = 0; i < 200; i++) {
             sent.put("p" + i, "x".repeat(140));
         }
         try (RemotingSocket client = connect(SUPERUSER)) {
-            assertThat(client.call(SEND_CODE, sendFields("wide", "properties", properties(sent)), "body")
+            assertThat(client.call(SEND_CODE, sendRequestFields("wide", "properties", properties(sent)), "body")
                             .remark())
                     .isEmpty();
-            assertThat(client.call(SEND_CODE, sendFields("wide", "properties", "TAGS\1 \2"), "body")
+            assertThat(client.call(SEND_CODE, sendRequestFields("wide", "properties", "TAGS\1 \2"), "body")
                             .remark())
                     .isEmpty();
 
@@ -222,7 +222,7 @@ class TenantLimitsTest {
                             message -> message.getSystemProperties().getTag());
 
             for (String rejected : List.of("TAGS\1a\33b\2", "large\1" + "é".repeat(16_000))) {
-                assertThat(client.call(SEND_CODE, sendFields("wide", "properties", rejected), "body")
+                assertThat(client.call(SEND_CODE, sendRequestFields("wide", "properties", rejected), "body")
                                 .code())
                         .isEqualTo(MESSAGE_ILLEGAL);
             }
@@ -300,11 +300,11 @@ class TenantLimitsTest {
     void retryCopyOfAMessageAtThePropertyLimitIsAccepted() throws Exception {
         String copy = properties(Map.of("large", "x".repeat(31 << 10)));
         try (RemotingSocket client = connect(SUPERUSER)) {
-            assertThat(client.call(SEND_CODE, sendFields("wide", "properties", copy), "body")
+            assertThat(client.call(SEND_CODE, sendRequestFields("wide", "properties", copy), "body")
                             .code())
                     .isEqualTo(MESSAGE_ILLEGAL);
             for (String attempts : List.of("1", "3")) {
-                Map<String, String> fields = sendFields(
+                Map<String, String> fields = sendRequestFields(
                         "%RETRY%g", "properties", copy, "reconsumeTimes", attempts, "maxReconsumeTimes", "2");
                 assertThat(client.call(SEND_CODE, fields, "body").code()).isZero();
             }
@@ -315,7 +315,7 @@ class TenantLimitsTest {
     void compressedBatchIsAuthorizedAndLimitedBeforeItIsDecompressed() {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "host");
         builder.add(ByteBuffer.wrap(new byte[1 << 20]));
-        byte[] corrupt = CompactBatches.sealed(builder, BodyCompressionCodec.ZSTD, 0, 0, 1);
+        byte[] corrupt = CompactBatches.sealToBytes(builder, BodyCompressionCodec.ZSTD, 0, 0, 1);
         Arrays.fill(corrupt, corrupt.length - 12, corrupt.length, (byte) -1);
         CompactBatches.fixChecksum(corrupt);
 

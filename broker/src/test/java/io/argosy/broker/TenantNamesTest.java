@@ -77,12 +77,12 @@ final class TenantNamesTest {
     private static final Pattern OTHER_TENANT_NAMES = Pattern.compile("bank[%\\w-]*|(?<!client-of-)" + BANK_PRODUCER);
 
     /** Matches the responses to requests that were not executed, because they are malformed or not permitted. */
-    private static final Predicate<String> NOT_EXECUTED = Pattern.compile(
+    private static final Predicate<String> IS_REJECTION_RESPONSE = Pattern.compile(
                     "^[A-Z_]+ |^result [1-9]|code: (?!OK|20000|40401|\\w*NOT_FOUND|INVALID_(RECEIPT|TRANS)|ADMIN_CODE_(ALREADY|FAILED))")
             .asPredicate();
 
     /** The calls that the sweep makes only up to their error. It must get every other call executed. */
-    private static final List<String> ALWAYS_REJECTED = List.of(
+    private static final List<String> ALWAYS_REJECTED_CALLS = List.of(
             // Not supported.
             "apache.rocketmq.v2.MessagingService/SyncLiteSubscription",
             // These pass data between two clients.
@@ -98,39 +98,39 @@ final class TenantNamesTest {
     private final List<RemotingSocket> sockets = new ArrayList<>();
     private final List<Target> targets = new ArrayList<>();
     private FileConfiguredBroker server;
-    private RemotingSocket root;
+    private RemotingSocket rootUserSocket;
     private MessagingServiceGrpc.MessagingServiceBlockingStub rootClient;
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
         server = new FileConfiguredBroker(directory, "raft.maxBytes: 32MiB");
-        assertOk(replaceSettings(server.admin(), settings(), 1));
-        root = connect(TestUser.SUPERUSER.name());
+        assertOk(replaceSettings(server.adminChannel(), settings(), 1));
+        rootUserSocket = connect(TestUser.SUPERUSER.name());
         rootClient = MessagingServiceGrpc.newBlockingStub(server.channel(server.broker.clientAddress()))
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
                         RpcAuthorizationMatrixTest.headers(TestUser.SUPERUSER)));
 
         Target foreign = createTopic("bank%payments", "bank%ledger", 3 << 20);
         createTopic("bank%deleted", "bank%ledger", 0);
-        assertOk(createGroup(server.admin(), "bank%former"));
+        assertOk(createGroup(server.adminChannel(), "bank%former"));
         deadLetter("shop%app", "bank%payments");
         deadLetter("shop%idle", "bank%deleted");
         Target own = createTopic("shop%orders", "shop%app", 64 << 10);
-        commit("bank%ledger", "shop%orders");
+        commitOffset("bank%ledger", "shop%orders");
         createTopic("shop%deleted", "bank%ledger", 0);
         for (String topic : List.of("bank%deleted", "shop%deleted")) {
-            assertOk(deleteTopic(server.admin(), topic));
+            assertOk(deleteTopic(server.adminChannel(), topic));
         }
-        await().untilAsserted(() -> assertOk(server.admin()
+        await().untilAsserted(() -> assertOk(server.adminChannel()
                 .deleteGroup(
                         DeleteGroupRequest.newBuilder().setName("bank%former").build())
                 .getStatus()));
 
         announceProducer("shop%orders");
-        join("bank", "bank-host", "bank%ledger", "shop%orders");
-        join(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
-        join(TestUser.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
-        await().until(() -> server.admin()
+        joinConsumerGroup("bank", "bank-host", "bank%ledger", "shop%orders");
+        joinConsumerGroup(TestUser.SUPERUSER.name(), "consumer", "shop%mixed", "bank%payments");
+        joinConsumerGroup(TestUser.SUPERUSER.name(), "second", "shop%mixed", "shop%orders");
+        await().until(() -> server.adminChannel()
                         .describeGroup(DescribeGroupRequest.newBuilder()
                                 .setName("shop%mixed")
                                 .build())
@@ -140,9 +140,9 @@ final class TenantNamesTest {
         targets.addAll(List.of(
                 own,
                 foreign,
-                withIdsOf(foreign, "", "shop%app"),
-                withIdsOf(foreign, "shop%orders", "shop%mixed"),
-                withIdsOf(own, "shop%over-quota", "shop%idle")));
+                targetWithIdsOf(foreign, "", "shop%app"),
+                targetWithIdsOf(foreign, "shop%orders", "shop%mixed"),
+                targetWithIdsOf(own, "shop%over-quota", "shop%idle")));
     }
 
     @AfterEach
@@ -157,13 +157,13 @@ final class TenantNamesTest {
     void noResponseLeaksNamesOfAnotherTenant() throws Exception {
         // A topic stays visible with any permission on it, or in the namespace of the consumer group.
         assertResponsesContain(
-                sweep(server.broker.clientAddress(), TestUser.READER, call -> call.endsWith("/DescribeGroup")),
+                runCallsAsUser(server.broker.clientAddress(), TestUser.READER, call -> call.endsWith("/DescribeGroup")),
                 "bank%payments",
                 "shop%orders");
 
-        List<Exchange> exchanges = sweepAll();
+        List<Exchange> exchanges = runAllCalls();
 
-        assertThat(leaks(exchanges)).isEmpty();
+        assertThat(findLeakedNames(exchanges)).isEmpty();
         assertResponsesContain(
                 exchanges,
                 "the reserve pool",
@@ -176,15 +176,15 @@ final class TenantNamesTest {
         Map<String, String> rejected = new TreeMap<>();
         exchanges.forEach(exchange -> rejected.putIfAbsent(exchange.call(), exchange.response()));
         exchanges.stream()
-                .filter(exchange -> !NOT_EXECUTED.test(exchange.response())
+                .filter(exchange -> !IS_REJECTION_RESPONSE.test(exchange.response())
                         || exchange.response().contains("requires the cluster secret")
                         || exchange.response().contains("is not a superuser"))
                 .forEach(exchange -> rejected.remove(exchange.call()));
-        ALWAYS_REJECTED.forEach(rejected::remove);
+        ALWAYS_REJECTED_CALLS.forEach(rejected::remove);
         assertThat(rejected)
                 .as("calls for which CallSweep must learn to build a valid request")
                 .isEmpty();
-        assertThat(leaks(sweep(
+        assertThat(findLeakedNames(runCallsAsUser(
                         server.broker.clientAddress(),
                         TestUser.SUPERUSER,
                         call -> call.matches(".*/(ListTimers|ListTransactions|LIST_TOPICS)"))))
@@ -201,14 +201,14 @@ final class TenantNamesTest {
                 .setQueueId(0)
                 .setOffset(2)
                 .build();
-        assertOk(server.admin().seekGroup(request).getStatus());
-        refuseWhenFull("shop%orders");
-        sendUntil("shop%orders", "of another namespace");
-        assertReplicaNamesBankOnlyToOperators();
+        assertOk(server.adminChannel().seekGroup(request).getStatus());
+        setRejectWhenFull("shop%orders");
+        sendUntilError("shop%orders", "of another namespace");
+        assertOnlyOperatorsSeeOtherTenant();
 
-        List<Exchange> exchanges = sweepAll();
+        List<Exchange> exchanges = runAllCalls();
 
-        assertThat(leaks(exchanges)).isEmpty();
+        assertThat(findLeakedNames(exchanges)).isEmpty();
         assertResponsesContain(exchanges, "fill its reserve");
     }
 
@@ -218,56 +218,56 @@ final class TenantNamesTest {
         for (int i = 0; i < 80; i++) {
             assertThat(sendLarge("bank%payments").code()).isZero();
         }
-        refuseWhenFull("bank%payments");
+        setRejectWhenFull("bank%payments");
         // The backlog of 20 MiB is more than a broker with this limit saves outside the log.
-        server.write("raft.maxBytes: 16MiB");
-        assertOk(server.admin()
+        server.writeConfig("raft.maxBytes: 16MiB");
+        assertOk(server.adminChannel()
                 .reload(ReloadRequest.newBuilder().setMayDelete(true).build())
                 .getStatus());
-        sendUntil("shop%orders", "block the trim");
-        assertReplicaNamesBankOnlyToOperators();
+        sendUntilError("shop%orders", "block the trim");
+        assertOnlyOperatorsSeeOtherTenant();
 
-        List<Exchange> exchanges = sweepAll();
+        List<Exchange> exchanges = runAllCalls();
 
-        assertThat(leaks(exchanges)).isEmpty();
+        assertThat(findLeakedNames(exchanges)).isEmpty();
         assertResponsesContain(exchanges, "block the trim");
     }
 
-    private void assertReplicaNamesBankOnlyToOperators() throws Exception {
-        await().untilAsserted(() -> assertThat(server.admin()
+    private void assertOnlyOperatorsSeeOtherTenant() throws Exception {
+        await().untilAsserted(() -> assertThat(server.adminChannel()
                         .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                         .getFullTopicsList()
                         .toString())
                 .contains("bank%"));
         List<Exchange> described =
-                sweep(server.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
-        assertThat(leaks(described)).isEmpty();
+                runCallsAsUser(server.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
+        assertThat(findLeakedNames(described)).isEmpty();
         assertResponsesContain(described, "full_topics");
     }
 
     /** Makes the reads first and the deletions last, so that most calls find the prepared state. */
-    private List<Exchange> sweepAll() throws Exception {
-        List<Exchange> all = sweep(
+    private List<Exchange> runAllCalls() throws Exception {
+        List<Exchange> all = runCallsAsUser(
                 server.broker.clientAddress(),
                 SHOP_OPERATOR,
                 call -> call.matches(".*/(DescribeReplica|CountTimers|GET_BROKER_.*)"));
         for (Predicate<String> calls : List.of(
-                CallSweep.READS,
-                CallSweep.READS.or(CallSweep.DELETES).negate(),
-                CallSweep.DELETES,
+                CallSweep.IS_READ_RPC,
+                CallSweep.IS_READ_RPC.or(CallSweep.IS_DELETE_RPC).negate(),
+                CallSweep.IS_DELETE_RPC,
                 call -> call.contains("/List"))) {
-            all.addAll(sweep(server.broker.clientAddress(), SHOP, calls));
-            all.addAll(sweep(server.namesrv.clientAddress(), SHOP, calls));
+            all.addAll(runCallsAsUser(server.broker.clientAddress(), SHOP, calls));
+            all.addAll(runCallsAsUser(server.namesrv.clientAddress(), SHOP, calls));
         }
         return all;
     }
 
-    private List<Exchange> sweep(HostPort server, TestUser user, Predicate<String> calls) throws Exception {
+    private List<Exchange> runCallsAsUser(HostPort server, TestUser user, Predicate<String> calls) throws Exception {
         return new CallSweep(server, this.server.channel(server), user, targets).run(calls);
     }
 
     /** Returns the names of bank that a response has and its request does not have, by call. */
-    private static Map<String, Set<String>> leaks(List<Exchange> exchanges) {
+    private static Map<String, Set<String>> findLeakedNames(List<Exchange> exchanges) {
         Map<String, Set<String>> leaks = new TreeMap<>();
         exchanges.forEach(exchange -> OTHER_TENANT_NAMES
                 .matcher(exchange.response())
@@ -319,7 +319,7 @@ final class TenantNamesTest {
 
     /** Creates a topic with two stored messages, a delayed message, an open transaction and a consumer group. */
     private Target createTopic(String topic, String group, long reserveBytes) throws IOException {
-        var created = server.admin()
+        var created = server.adminChannel()
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName(topic)
                         .setQueueCount(1)
@@ -328,12 +328,16 @@ final class TenantNamesTest {
         assertOk(created.getStatus());
         int id = created.getTopic().getTopicId();
         String offsetId = await().until(
-                        () -> root.call(RemotingSocket.SEND_CODE, RemotingSocket.sendFields(topic), "first"),
+                        () -> rootUserSocket.call(
+                                RemotingSocket.SEND_CODE, RemotingSocket.sendRequestFields(topic), "first"),
                         sent -> sent.code() == 0)
                 .fields()
                 .getOrDefault("msgId", "");
-        var delayed = RemotingSocket.sendFields(topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18")));
-        assertThat(root.call(RemotingSocket.SEND_CODE, delayed, "delayed").code())
+        var delayed =
+                RemotingSocket.sendRequestFields(topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18")));
+        assertThat(rootUserSocket
+                        .call(RemotingSocket.SEND_CODE, delayed, "delayed")
+                        .code())
                 .isZero();
         for (MessageType type : List.of(MessageType.NORMAL, MessageType.TRANSACTION)) {
             var properties =
@@ -341,15 +345,15 @@ final class TenantNamesTest {
             var request = sendRequest(textMessage(topic, properties, "body"));
             assertOk(rootClient.sendMessage(request).getStatus());
         }
-        commit(group, topic);
+        commitOffset(group, topic);
         return new Target(topic, group, id, new RecallHandle("g1", id, 1, 1, "m").encode(), "NORMAL" + id, offsetId);
     }
 
-    private static Target withIdsOf(Target ids, String topic, String group) {
+    private static Target targetWithIdsOf(Target ids, String topic, String group) {
         return new Target(topic, group, ids.topicId(), ids.handle(), ids.messageId(), ids.offsetId());
     }
 
-    private void commit(String group, String topic) {
+    private void commitOffset(String group, String topic) {
         UpdateOffsetRequest request = UpdateOffsetRequest.newBuilder()
                 .setGroup(resource(group))
                 .setMessageQueue(MessageQueue.newBuilder().setTopic(resource(topic)))
@@ -369,7 +373,8 @@ final class TenantNamesTest {
                 .forEachRemaining(response -> {});
         BuryMessageRequest first =
                 BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic).build();
-        await().untilAsserted(() -> assertOk(server.admin().buryMessage(first).getStatus()));
+        await().untilAsserted(
+                        () -> assertOk(server.adminChannel().buryMessage(first).getStatus()));
     }
 
     private void announceProducer(String topic) {
@@ -383,14 +388,14 @@ final class TenantNamesTest {
                 .newCall(MessagingServiceGrpc.getTelemetryMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, RpcAuthorizationMatrixTest.headers(BANK_PRODUCER));
         call.sendMessage(command.build());
-        await().untilAsserted(() -> assertThat(server.admin()
+        await().untilAsserted(() -> assertThat(server.adminChannel()
                         .listClients(ListClientsRequest.getDefaultInstance())
                         .getClientsList())
                 .anyMatch(client -> client.getUser().equals(BANK_PRODUCER.name())
                         && client.getTopicsList().contains(topic)));
     }
 
-    private void join(String user, String clientId, String group, String topic) throws IOException {
+    private void joinConsumerGroup(String user, String clientId, String group, String topic) throws IOException {
         String heartbeat = """
                 {"clientID":"%s","consumerDataSet":[{"groupName":"%s",
                 "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(clientId, group, topic);
@@ -406,16 +411,17 @@ final class TenantNamesTest {
         return socket;
     }
 
-    private void refuseWhenFull(String topic) {
+    private void setRejectWhenFull(String topic) {
         var request = AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
-        assertOk(server.admin().alterTopic(request.build()).getStatus());
+        assertOk(server.adminChannel().alterTopic(request.build()).getStatus());
     }
 
     private RemotingSocket.Received sendLarge(String topic) throws IOException {
-        return root.call(RemotingSocket.SEND_CODE, RemotingSocket.sendFields(topic), "x".repeat(256 << 10));
+        return rootUserSocket.call(
+                RemotingSocket.SEND_CODE, RemotingSocket.sendRequestFields(topic), "x".repeat(256 << 10));
     }
 
-    private void sendUntil(String topic, String error) {
+    private void sendUntilError(String topic, String error) {
         await().untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
     }
 }

@@ -60,13 +60,13 @@ class TenantsTest {
     private static Path directory;
 
     private static LocalCluster cluster;
-    private static ClusterSettingsFixture table;
+    private static ClusterSettingsFixture clusterSettings;
 
     /** Each test has namespaces of its own. */
     @BeforeAll
     static void start() throws Exception {
         cluster = LocalCluster.start(directory, 3);
-        table = new ClusterSettingsFixture(cluster);
+        clusterSettings = new ClusterSettingsFixture(cluster);
     }
 
     @AfterAll
@@ -75,7 +75,7 @@ class TenantsTest {
     }
 
     private static void isolateNamespaces(String... namespaces) throws Exception {
-        table.replace(ClusterSettings.newBuilder()
+        clusterSettings.replace(ClusterSettings.newBuilder()
                 .addAllNamespaces(List.of(namespaces))
                 .build());
     }
@@ -123,7 +123,7 @@ class TenantsTest {
         }
 
         /** A program that sends all kinds of messages, and one that reads them. */
-        private void run() throws ClientException {
+        private void produceAndConsume() throws ClientException {
             PushConsumer consumer = pushConsumer();
             openClients.add(consumer);
             assertThat(consumer.getConsumerGroup()).isEqualTo("billing");
@@ -148,7 +148,7 @@ class TenantsTest {
 
         private MessageView receive(String group, String topic) throws Exception {
             try (SimpleConsumer consumer = simpleConsumer(group, topic)) {
-                return next(consumer);
+                return receiveNext(consumer);
             }
         }
 
@@ -162,7 +162,7 @@ class TenantsTest {
     }
 
     /** A message that the consumer acknowledges. */
-    private static MessageView next(SimpleConsumer consumer) throws Exception {
+    private static MessageView receiveNext(SimpleConsumer consumer) throws Exception {
         List<MessageView> received =
                 await().until(() -> consumer.receive(1, Duration.ofSeconds(30)), views -> !views.isEmpty());
         consumer.changeInvisibleDuration(received.get(0), Duration.ofSeconds(20));
@@ -187,7 +187,7 @@ class TenantsTest {
             List<Tenant> tenants = List.of(shop, stock);
             for (Tenant tenant : tenants) {
                 createGroup(tenant.namespace + "%billing");
-                tenant.run();
+                tenant.produceAndConsume();
             }
             cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_CHECK_MILLIS));
             for (Tenant tenant : tenants) {
@@ -219,12 +219,12 @@ class TenantsTest {
                     .isEqualTo("shop%orders");
             assertThatThrownBy(() -> shop.receive("audit", "t".repeat(123)))
                     .hasStackTraceContaining("128 characters with its namespace");
-            closeSideBySide(tenants);
+            closeInParallel(tenants);
         }
     }
 
     /** A push consumer takes several seconds to close. */
-    private static void closeSideBySide(List<Tenant> tenants) throws Exception {
+    private static void closeInParallel(List<Tenant> tenants) throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
             List<Future<Tenant>> closed = new ArrayList<>();
@@ -313,7 +313,7 @@ class TenantsTest {
     private static List<ByteBuffer> logPayloads(Command.Kind kind) {
         RaftNode node = cluster.broker(cluster.awaitLeader()).node();
         return LongStream.rangeClosed(1, node.status().commitIndex())
-                .mapToObj(index -> node.log().readBlocking(index, 1).get(0).detached())
+                .mapToObj(index -> node.log().readBlocking(index, 1).get(0).withUnsharedPayload())
                 .filter(entry -> entry.type() == EntryType.COMMAND && Command.kindOf(entry.payload()) == kind)
                 .map(entry -> entry.payload())
                 .toList();
@@ -336,12 +336,12 @@ class TenantsTest {
         try (Producer producer = late.producer();
                 SimpleConsumer consumer = late.simpleConsumer("readers", "events")) {
             producer.send(late.message("events", "before").build());
-            assertThat(describe(next(consumer))).isEqualTo("before of late in events");
+            assertThat(describe(receiveNext(consumer))).isEqualTo("before of late in events");
 
             isolateNamespaces("late");
 
             producer.send(late.message("events", "after").build());
-            assertThat(describe(next(consumer))).isEqualTo("after of late in events");
+            assertThat(describe(receiveNext(consumer))).isEqualTo("after of late in events");
         }
         assertThat(topics()).contains("events", "late%events");
     }

@@ -12,11 +12,11 @@ public final class TestSettings {
 
     private TestSettings() {}
 
-    public static ConsumerGroupSettings attempts(int attempts) {
+    public static ConsumerGroupSettings groupWithMaxAttempts(int attempts) {
         return new ConsumerGroupSettings(Optional.of(attempts), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    public static ConsumerGroupSettings startAt(ConsumerGroupSettings.StartPosition start) {
+    public static ConsumerGroupSettings groupStartingAt(ConsumerGroupSettings.StartPosition start) {
         return new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.of(start), Optional.empty());
     }
 

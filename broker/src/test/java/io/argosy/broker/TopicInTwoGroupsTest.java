@@ -52,7 +52,7 @@ final class TopicInTwoGroupsTest {
 
     private static LocalCluster cluster;
     private static Broker secondGroupBroker;
-    private static List<HostPort> admins = List.of();
+    private static List<HostPort> adminAddresses = List.of();
     private final ClientServiceProvider provider = ClientServiceProvider.loadService();
 
     @BeforeAll
@@ -60,8 +60,8 @@ final class TopicInTwoGroupsTest {
         cluster = LocalCluster.start(directory, 1);
         ReplicaAddresses addresses = LocalCluster.freeAddresses();
         secondGroupBroker = cluster.startGroup("g2", addresses);
-        admins = List.of(cluster.config(1).listen().admin(), addresses.admin());
-        for (HostPort admin : admins) {
+        adminAddresses = List.of(cluster.config(1).listen().admin(), addresses.admin());
+        for (HostPort admin : adminAddresses) {
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(cluster.admin(admin)
                                     .createTopic(createTopicRequest(TOPIC, 2))
@@ -72,12 +72,12 @@ final class TopicInTwoGroupsTest {
         for (String accessPoint : accessPoints()) {
             await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ArgosyException.class)
-                    .until(() -> queuesKnownAt(accessPoint) == 4);
+                    .until(() -> queueCountSeenAt(accessPoint) == 4);
         }
     }
 
     /** Asks with a new client: a client remembers what it was told. */
-    private static int queuesKnownAt(String accessPoint) {
+    private static int queueCountSeenAt(String accessPoint) {
         try (ArgosyClient client =
                 cluster.clientBuilder().endpoints(accessPoint).build()) {
             return client.queues(TOPIC).size();
@@ -110,7 +110,7 @@ final class TopicInTwoGroupsTest {
                     .build()) {
                 expected.addAll(send(producer, accessPoint));
                 recall(producer);
-                expected.addAll(commitEveryOther(producer, accessPoint));
+                expected.addAll(commitEverySecondTransaction(producer, accessPoint));
             }
         }
 
@@ -134,8 +134,8 @@ final class TopicInTwoGroupsTest {
                 .build();
         DescribeGroupRequest question =
                 DescribeGroupRequest.newBuilder().setName("latest").build();
-        var first = cluster.admin(admins.get(0));
-        var second = cluster.admin(admins.get(1));
+        var first = cluster.admin(adminAddresses.get(0));
+        var second = cluster.admin(adminAddresses.get(1));
         assertOk(first.configureGroup(latest).getStatus());
         // A change without a time is copied, too.
         await().atMost(TIMEOUT)
@@ -190,7 +190,7 @@ final class TopicInTwoGroupsTest {
         }
     }
 
-    private List<String> commitEveryOther(Producer producer, String by) throws Exception {
+    private List<String> commitEverySecondTransaction(Producer producer, String by) throws Exception {
         List<String> committed = new ArrayList<>();
         for (int i = 0; i < TRANSACTIONS; i++) {
             String text = by + " transaction " + i;
@@ -206,7 +206,7 @@ final class TopicInTwoGroupsTest {
         return committed;
     }
 
-    private SimpleConsumer reader(String accessPoint) throws Exception {
+    private SimpleConsumer newSimpleConsumer(String accessPoint) throws Exception {
         return provider.newSimpleConsumerBuilder()
                 .setClientConfiguration(configuration(accessPoint))
                 .setConsumerGroup("readers")
@@ -217,7 +217,7 @@ final class TopicInTwoGroupsTest {
 
     /** The client asks one queue after the other: so many calls reach all of them. */
     private List<MessageView> remainingMessages(String accessPoint) throws Exception {
-        try (SimpleConsumer consumer = reader(accessPoint)) {
+        try (SimpleConsumer consumer = newSimpleConsumer(accessPoint)) {
             List<CompletableFuture<List<MessageView>>> responses = new ArrayList<>();
             for (int i = 0; i < 6; i++) {
                 responses.add(consumer.receiveAsync(32, Duration.ofSeconds(60)));
@@ -231,7 +231,7 @@ final class TopicInTwoGroupsTest {
     /** Until there are so many. */
     private List<String> receive(String accessPoint, int count) throws Exception {
         List<String> texts = new ArrayList<>();
-        try (SimpleConsumer consumer = reader(accessPoint)) {
+        try (SimpleConsumer consumer = newSimpleConsumer(accessPoint)) {
             await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(() -> {
                 List<CompletableFuture<Void>> acknowledged = new ArrayList<>();
                 for (MessageView message : consumer.receive(32, Duration.ofSeconds(60))) {

@@ -84,8 +84,8 @@ class TwoUsersTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String SECRET = "0123456789abcdef";
-    private static final String SHOP = "shop";
-    private static final String NEIGHBOUR = "neighbour";
+    private static final String SHOP_USER = "shop";
+    private static final String NEIGHBOUR_USER = "neighbour";
 
     /** It may send to the shop's topic, and not read it. */
     private static final String PARTNER = "partner";
@@ -109,7 +109,7 @@ class TwoUsersTest {
             "apache.rocketmq.v2.MessagingService/NotifyClientTermination");
 
     /** These RPCs name their topic in a handle, and the neighbour has no handle of its own. */
-    private static final Set<String> NAMED_BY_HANDLES = Set.of(
+    private static final Set<String> RPCS_WITH_TOPIC_IN_HANDLE = Set.of(
             "apache.rocketmq.v2.MessagingService/EndTransaction",
             "apache.rocketmq.v2.MessagingService/RecallMessage",
             "argosy.v1.Calls/EndTransactions");
@@ -125,13 +125,13 @@ class TwoUsersTest {
     @BeforeEach
     void start() throws Exception {
         cluster = LocalCluster.start(directory, 1);
-        List<User.Builder> users = Stream.of("admin", SHOP, NEIGHBOUR, PARTNER, READER)
+        List<User.Builder> users = Stream.of("admin", SHOP_USER, NEIGHBOUR_USER, PARTNER, READER)
                 .map(name -> User.newBuilder().setName(name).setSuperuser(name.equals("admin")))
                 .toList();
         ClusterSettings.Builder settings =
                 AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
-        grantUse(settings, SHOP, "orders", "billing");
-        grantUse(settings, NEIGHBOUR, "own", "own");
+        grantPublishAndSubscribe(settings, SHOP_USER, "orders", "billing");
+        grantPublishAndSubscribe(settings, NEIGHBOUR_USER, "own", "own");
         settings.addGrants(grant(PARTNER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
@@ -141,14 +141,15 @@ class TwoUsersTest {
         nameServer = channel(cluster.namesrv().clientAddress());
     }
 
-    private static void grantUse(ClusterSettings.Builder settings, String user, String topic, String group) {
+    private static void grantPublishAndSubscribe(
+            ClusterSettings.Builder settings, String user, String topic, String group) {
         settings.addGrants(grant(user, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:" + topic))
                 .addGrants(grant(user, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:" + topic))
                 .addGrants(grant(user, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:" + group));
     }
 
     private ManagedChannel channel(HostPort address) {
-        ManagedChannel channel = PeerEndpoints.channel(
+        ManagedChannel channel = PeerEndpoints.channelBuilder(
                         InetSocketAddress.createUnresolved(address.host(), address.port()), 1 << 20)
                 .build();
         channels.add(channel);
@@ -169,21 +170,21 @@ class TwoUsersTest {
         mac.init(new SecretKeySpec(SECRET.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
         String signature = HexFormat.of().formatHex(mac.doFinal(date.getBytes(StandardCharsets.UTF_8)));
         Metadata headers = new Metadata();
-        headers.put(key("x-mq-client-id"), clientId);
-        headers.put(key("x-mq-language"), "JAVA");
-        headers.put(key("x-mq-date-time"), date);
+        headers.put(headerKey("x-mq-client-id"), clientId);
+        headers.put(headerKey("x-mq-language"), "JAVA");
+        headers.put(headerKey("x-mq-date-time"), date);
         headers.put(
-                key("authorization"),
+                headerKey("authorization"),
                 "MQv2-HMAC-SHA1 Credential=" + user + ", SignedHeaders=x-mq-date-time, Signature=" + signature);
         return headers;
     }
 
-    private static Metadata.Key<String> key(String name) {
+    private static Metadata.Key<String> headerKey(String name) {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
     private MessagingServiceGrpc.MessagingServiceBlockingStub stub(String clientId) throws GeneralSecurityException {
-        return stub(SHOP, clientId);
+        return stub(SHOP_USER, clientId);
     }
 
     private MessagingServiceGrpc.MessagingServiceBlockingStub stub(String user, String clientId)
@@ -211,7 +212,7 @@ class TwoUsersTest {
             return conversation;
         }
 
-        private boolean receivedCheck() {
+        private boolean hasReceivedTransactionCheck() {
             return received.stream().anyMatch(TelemetryCommand::hasRecoverOrphanedTransactionCommand);
         }
 
@@ -239,7 +240,7 @@ class TwoUsersTest {
     }
 
     private void send(String body, MessageType type) throws GeneralSecurityException {
-        send(SHOP, body, "id-of-" + body, type);
+        send(SHOP_USER, body, "id-of-" + body, type);
     }
 
     private void send(String user, String body, String id, MessageType type) throws GeneralSecurityException {
@@ -254,7 +255,7 @@ class TwoUsersTest {
                 .setGroup(GROUP)
                 .setAutoRenew(true)
                 .setAttemptId(clientId);
-        return receiveOne(SHOP, clientId, request).getBody().toStringUtf8();
+        return receiveOne(SHOP_USER, clientId, request).getBody().toStringUtf8();
     }
 
     private Message receiveOne(String user, String clientId, ReceiveMessageRequest.Builder request)
@@ -275,9 +276,9 @@ class TwoUsersTest {
         send("first", MessageType.NORMAL);
         send("second", MessageType.NORMAL);
         List<TelemetrySession> ofShop = List.of(
-                TelemetrySession.openSession(broker, SHOP, WORKER, ClientRequests.CONSUMER_SETTINGS),
-                TelemetrySession.openSession(broker, SHOP, CLOSING_CLIENT, ClientRequests.CONSUMER_SETTINGS),
-                TelemetrySession.openSession(broker, SHOP, PRODUCER, producerSettings(TOPIC)));
+                TelemetrySession.openSession(broker, SHOP_USER, WORKER, ClientRequests.CONSUMER_SETTINGS),
+                TelemetrySession.openSession(broker, SHOP_USER, CLOSING_CLIENT, ClientRequests.CONSUMER_SETTINGS),
+                TelemetrySession.openSession(broker, SHOP_USER, PRODUCER, producerSettings(TOPIC)));
         List<TelemetrySession> ofPartner = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             ofPartner.add(TelemetrySession.openSession(broker, PARTNER, "partner@" + i, producerSettings(TOPIC)));
@@ -287,16 +288,16 @@ class TwoUsersTest {
         send("half", MessageType.TRANSACTION);
 
         TelemetrySession ofNeighbour =
-                TelemetrySession.openSession(broker, NEIGHBOUR, PRODUCER, producerSettings(resource("own")));
+                TelemetrySession.openSession(broker, NEIGHBOUR_USER, PRODUCER, producerSettings(resource("own")));
         assertThat(unexpectedResponses()).isEmpty();
 
         // Only the shop receives the transaction check.
         cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_CHECK_MILLIS));
-        await().until(ofShop.get(2)::receivedCheck);
-        assertThat(ofNeighbour.receivedCheck()).isFalse();
+        await().until(ofShop.get(2)::hasReceivedTransactionCheck);
+        assertThat(ofNeighbour.hasReceivedTransactionCheck()).isFalse();
         assertThat(ofPartner)
                 .as("a transaction check contains the message, which they may not read")
-                .noneMatch(TelemetrySession::receivedCheck);
+                .noneMatch(TelemetrySession::hasReceivedTransactionCheck);
         assertThat(ofShop).noneMatch(conversation -> conversation.closed);
         assertThat(cluster.admin(1)
                         .listClients(ListClientsRequest.newBuilder()
@@ -319,14 +320,14 @@ class TwoUsersTest {
     @Test
     void secondUserOnTheSameTopicCannotSuppressMessages() throws Exception {
         send(PARTNER, "of partner", "id-of-next", MessageType.NORMAL);
-        send(SHOP, "of shop", "id-of-next", MessageType.NORMAL);
+        send(SHOP_USER, "of shop", "id-of-next", MessageType.NORMAL);
         assertThat(List.of(receive(WORKER), receive(CLOSING_CLIENT)))
                 .containsExactlyInAnyOrder("of partner", "of shop");
 
-        assertThat(produce(SHOP, 7, 1)).isEqualTo("LET IN");
+        assertThat(produce(SHOP_USER, 7, 1)).isEqualTo("LET IN");
         assertThat(produce(PARTNER, 7, Long.MAX_VALUE)).isEqualTo("FORBIDDEN");
         assertThat(produce(PARTNER, 8, 1)).isEqualTo("LET IN");
-        assertThat(produce(SHOP, 7, 2)).isEqualTo("LET IN");
+        assertThat(produce(SHOP_USER, 7, 2)).isEqualTo("LET IN");
     }
 
     /** A redrive delivers the messages to all consumer groups of the topic again. */
@@ -365,7 +366,7 @@ class TwoUsersTest {
         var request = ProduceRequest.newBuilder()
                 .setTopic(TOPIC.getName())
                 .addBatches(RpcAuthorizationMatrixTest.batch(producer, sequence));
-        return RpcAuthorizationMatrixTest.outcome(
+        return RpcAuthorizationMatrixTest.authorizationOutcome(
                 broker, BulkGrpc.getProduceMethod(), request.build(), headers(user, "producer@1"));
     }
 
@@ -389,26 +390,28 @@ class TwoUsersTest {
                 boolean isBrokers = service.equals(CallsGrpc.getServiceDescriptor())
                         || service.equals(BulkGrpc.getServiceDescriptor());
                 for (String clientId : List.of(WORKER, PRODUCER)) {
-                    Metadata headers = headers(NEIGHBOUR, clientId);
-                    expect(isForAll ? "LET IN" : "FORBIDDEN", broker, method, row.request(), headers, wrong);
-                    String forOwn = NAMED_BY_HANDLES.contains(name) ? "FORBIDDEN" : "LET IN";
-                    expect(forOwn, broker, method, forOwnResources(row.request()), headers, wrong);
+                    Metadata headers = headers(NEIGHBOUR_USER, clientId);
+                    checkCallOutcome(isForAll ? "LET IN" : "FORBIDDEN", broker, method, row.request(), headers, wrong);
+                    String forOwn = RPCS_WITH_TOPIC_IN_HANDLE.contains(name) ? "FORBIDDEN" : "LET IN";
+                    checkCallOutcome(
+                            forOwn, broker, method, requestForNeighbourResources(row.request()), headers, wrong);
                     String ifServed = isForAll || STATELESS_CALLS.contains(name) ? "LET IN" : "FORBIDDEN";
-                    expect(isBrokers ? "UNIMPLEMENTED" : ifServed, nameServer, method, row.request(), headers, wrong);
+                    checkCallOutcome(
+                            isBrokers ? "UNIMPLEMENTED" : ifServed, nameServer, method, row.request(), headers, wrong);
                 }
             }
         }
         return wrong;
     }
 
-    private static void expect(
+    private static void checkCallOutcome(
             String expected,
             ManagedChannel server,
             MethodDescriptor<?, ?> method,
             MessageLite request,
             Metadata headers,
             List<String> wrong) {
-        String response = RpcAuthorizationMatrixTest.outcome(server, method, request, headers);
+        String response = RpcAuthorizationMatrixTest.authorizationOutcome(server, method, request, headers);
         if (!response.equals(expected)) {
             wrong.add(method.getFullMethodName() + " at " + server.authority() + " "
                     + TextFormat.printer().printToString((com.google.protobuf.Message) request) + ": " + response
@@ -417,26 +420,26 @@ class TwoUsersTest {
     }
 
     /** The same request for the neighbour's topic and consumer group. */
-    private static MessageLite forOwnResources(MessageLite request) {
-        return (MessageLite) renamed(request);
+    private static MessageLite requestForNeighbourResources(MessageLite request) {
+        return (MessageLite) withResourceNamesReplaced(request);
     }
 
-    private static void rename(com.google.protobuf.Message.Builder request) {
+    private static void replaceResourceNames(com.google.protobuf.Message.Builder request) {
         request.getAllFields().forEach((field, value) -> {
             if (!field.isRepeated()) {
-                request.setField(field, renamed(value));
+                request.setField(field, withResourceNamesReplaced(value));
                 return;
             }
             for (int i = 0; i < request.getRepeatedFieldCount(field); i++) {
-                request.setRepeatedField(field, i, renamed(request.getRepeatedField(field, i)));
+                request.setRepeatedField(field, i, withResourceNamesReplaced(request.getRepeatedField(field, i)));
             }
         });
     }
 
-    private static Object renamed(Object value) {
+    private static Object withResourceNamesReplaced(Object value) {
         if (value instanceof com.google.protobuf.Message inner) {
             com.google.protobuf.Message.Builder builder = inner.toBuilder();
-            rename(builder);
+            replaceResourceNames(builder);
             return builder.build();
         }
         return value.equals(TOPIC.getName()) || value.equals(GROUP.getName()) ? "own" : value;

@@ -46,7 +46,7 @@ public final class Catchup implements Callable<Integer> {
      * send order. Retention may therefore have deleted a few messages that were sent slightly after the oldest retained
      * message.
      */
-    private static final int ORDER_SLACK = 1000;
+    private static final int UNCHECKED_OLDEST_MESSAGES = 1000;
 
     private final PrintStream out = System.out;
 
@@ -68,12 +68,12 @@ public final class Catchup implements Callable<Integer> {
     @Option(
             names = "--trimmed",
             description = "Fill the log until it is trimmed, so that a new replica needs a snapshot")
-    private boolean trimmed;
+    private boolean fillUntilTrimmed;
 
     private final AckTimestampRecorder acknowledgements = new AckTimestampRecorder();
-    private final Set<Integer> ackedNumbers = new ConcurrentSkipListSet<>();
+    private final Set<Integer> ackedMessageNumbers = new ConcurrentSkipListSet<>();
     private final Set<String> failures = new ConcurrentSkipListSet<>();
-    private final AtomicInteger failed = new AtomicInteger();
+    private final AtomicInteger failedSends = new AtomicInteger();
     private int sentCount;
     private long startedNanos;
 
@@ -84,7 +84,7 @@ public final class Catchup implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Map<String, String> settings = new HashMap<>(Map.of("ARGOSY_TOPIC_QUEUES", "1"));
-        if (trimmed) {
+        if (fillUntilTrimmed) {
             settings.put("ARGOSY_RAFT_MAX_BYTES", (int) (logMib / TRIM_THRESHOLD) + "MiB");
             // Retention deletes only whole segments, so large segments would let the log fill up first.
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
@@ -108,7 +108,7 @@ public final class Catchup implements Callable<Integer> {
                     producer.flush();
                 }
             }
-            return report(cluster) ? 0 : 1;
+            return verifyAndPrintResult(cluster) ? 0 : 1;
         }
     }
 
@@ -119,7 +119,8 @@ public final class Catchup implements Callable<Integer> {
         long bytes = 0;
         long saidNanos = System.nanoTime();
         List<CompletableFuture<?>> inFlight = new ArrayList<>();
-        while (bytes < wantedBytes || (trimmed && !cluster.log(leader).contains("trimmed the log"))) {
+        while (bytes < wantedBytes
+                || (fillUntilTrimmed && !cluster.readLog(leader).contains("trimmed the log"))) {
             for (int i = 0; i < 256; i++) {
                 inFlight.add(producer.sendAsync(Message.of(FILL_TOPIC, body)));
                 bytes += bodyBytes;
@@ -142,9 +143,9 @@ public final class Catchup implements Callable<Integer> {
                 .whenComplete((receipt, failure) -> {
                     if (failure == null) {
                         acknowledgements.record(System.nanoTime());
-                        ackedNumbers.add(number);
+                        ackedMessageNumbers.add(number);
                     } else {
-                        failed.incrementAndGet();
+                        failedSends.incrementAndGet();
                         failures.add(String.valueOf(failure.getMessage()));
                     }
                 });
@@ -157,7 +158,7 @@ public final class Catchup implements Callable<Integer> {
             cluster.kill(wiped);
             cluster.wipe(wiped);
             cluster.restart(wiped);
-            if (!cluster.log(wiped).contains("store is empty and belongs to no group")) {
+            if (!cluster.readLog(wiped).contains("store is empty and belongs to no group")) {
                 throw new IllegalStateException("replica " + wiped + " does not report that it is not a member");
             }
         });
@@ -213,10 +214,10 @@ public final class Catchup implements Callable<Integer> {
                 "    took %,.1f s; longest write gap %,d ms; %,d sends failed so far",
                 (doneNanos - startNanos) / 1e9,
                 acknowledgements.longestGapNanos(startNanos, System.nanoTime()) / 1_000_000,
-                failed.get());
+                failedSends.get());
     }
 
-    private boolean report(ProcessCluster cluster) {
+    private boolean verifyAndPrintResult(ProcessCluster cluster) {
         TreeSet<Integer> stored = new TreeSet<>();
         try (var reader =
                 new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "catchup-reader")) {
@@ -224,15 +225,15 @@ public final class Catchup implements Callable<Integer> {
         }
         int from = stored.isEmpty() ? 0 : stored.first();
         // Messages that retention deleted during the test do not count as lost.
-        int judgedFrom = from == 0 ? 0 : from + ORDER_SLACK;
-        long lost = ackedNumbers.stream()
+        int judgedFrom = from == 0 ? 0 : from + UNCHECKED_OLDEST_MESSAGES;
+        long lost = ackedMessageNumbers.stream()
                 .filter(number -> number >= judgedFrom && !stored.contains(number))
                 .count();
         print(
                 "sent %,d, acknowledged %,d, failed %,d, lost %,d of those from %,d on",
-                sentCount, ackedNumbers.size(), failed.get(), lost, judgedFrom);
+                sentCount, ackedMessageNumbers.size(), failedSends.get(), lost, judgedFrom);
         failures.forEach(failure -> print("    failed: %s", failure));
-        return failed.get() == 0 && lost == 0 && !ackedNumbers.isEmpty();
+        return failedSends.get() == 0 && lost == 0 && !ackedMessageNumbers.isEmpty();
     }
 
     private void print(String format, Object... arguments) {

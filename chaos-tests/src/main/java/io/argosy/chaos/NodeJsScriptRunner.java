@@ -11,12 +11,12 @@ import java.util.Optional;
 /** Runs the test scripts that use the unmodified RocketMQ Node.js client. All scripts share one npm installation. */
 public final class NodeJsScriptRunner {
 
-    private final Path scripts;
-    private final Path project;
+    private final Path scriptsDirectory;
+    private final Path projectDirectory;
 
-    private NodeJsScriptRunner(Path scripts, Path project) {
-        this.scripts = scripts;
-        this.project = project;
+    private NodeJsScriptRunner(Path scriptsDirectory, Path projectDirectory) {
+        this.scriptsDirectory = scriptsDirectory;
+        this.projectDirectory = projectDirectory;
     }
 
     /** Returns whether {@code home} is a source checkout, and Node.js and npm are installed. */
@@ -64,10 +64,11 @@ public final class NodeJsScriptRunner {
      */
     public ProcessBuilder command(Path directory, String script, String... arguments) {
         List<String> command =
-                new ArrayList<>(List.of("node", scripts.resolve(script).toString()));
+                new ArrayList<>(List.of("node", scriptsDirectory.resolve(script).toString()));
         command.addAll(Arrays.asList(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
-        builder.environment().put("NODE_PATH", project.resolve("node_modules").toString());
+        builder.environment()
+                .put("NODE_PATH", projectDirectory.resolve("node_modules").toString());
         // The RocketMQ Node.js client writes its log under $HOME, so point HOME at the test's directory.
         builder.environment().put("HOME", directory.toString());
         return builder;

@@ -278,7 +278,7 @@ public class ProcessCluster implements AutoCloseable {
         return new ObjectMapper().readTree(runCli(all.toArray(String[]::new)));
     }
 
-    public int openTransactions() throws IOException {
+    public int openTransactionCount() throws IOException {
         return cliJson("txn", "list").get("items").size();
     }
 
@@ -316,7 +316,7 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     /** Returns the contents of a replica's current server log file. */
-    public String log(int replica) {
+    public String readLog(int replica) {
         try {
             return Files.readString(directory.resolve("logs/broker-" + replica + ".log"));
         } catch (IOException e) {

@@ -52,7 +52,7 @@ public final class Quickstart implements Callable<Integer> {
     private int messages;
 
     private final Set<String> ackedMessages = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger failed = new AtomicInteger();
+    private final AtomicInteger failedSends = new AtomicInteger();
     private final AtomicInteger completedSends = new AtomicInteger();
     private final AckTimestampRecorder acks = new AckTimestampRecorder();
     private int duplicates;
@@ -110,12 +110,12 @@ public final class Quickstart implements Callable<Integer> {
                 TimeUnit.NANOSECONDS.toMillis(acks.longestGapNanos(killNanos, sentNanos)));
         print("  sent                               %,d", messages);
         print("  acknowledged                       %,d", ackedMessages.size());
-        print("  failed                             %,d", failed.get());
+        print("  failed                             %,d", failedSends.get());
         print("  received                           %,d", received.size());
         print("  received more than once            %,d", duplicates);
         print("  lost                               %,d", lost);
         System.out.println();
-        return lost == 0 && failed.get() == 0 ? 0 : 1;
+        return lost == 0 && failedSends.get() == 0 ? 0 : 1;
     }
 
     private void send(Producer producer, String run, AtomicInteger next, CountDownLatch third) {
@@ -126,7 +126,7 @@ public final class Quickstart implements Callable<Integer> {
                 acks.record(System.nanoTime());
                 ackedMessages.add(body);
             } catch (ClientException | RuntimeException e) {
-                failed.incrementAndGet();
+                failedSends.incrementAndGet();
                 print("    send failed: %s", e);
             }
             third.countDown();

@@ -12,10 +12,10 @@ public final class RemotingProgramCommand {
 
     /** Returns whether the integration test build has downloaded the remoting client's libraries. */
     public static boolean isAvailable(Path home) {
-        return Files.isDirectory(libraries(home));
+        return Files.isDirectory(libraryDirectory(home));
     }
 
-    private static Path libraries(Path home) {
+    private static Path libraryDirectory(Path home) {
         return home.resolve("chaos-tests/target/classic-clients/4.9.8");
     }
 
@@ -35,7 +35,7 @@ public final class RemotingProgramCommand {
         command.addAll(List.of(jvmOptions));
         command.addAll(List.of(
                 "-cp",
-                libraries(home) + "/*",
+                libraryDirectory(home) + "/*",
                 home.resolve("chaos-tests/src/test/resources/classic/ClassicProgram.java")
                         .toString(),
                 endpoints));

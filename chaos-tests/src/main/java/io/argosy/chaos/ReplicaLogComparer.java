@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** Compares the logs of all replicas of a stopped cluster, entry by entry. */
 public final class ReplicaLogComparer {
 
-    public static final String EQUAL_LOGS = "equal logs";
+    public static final String EQUAL_LOGS_MESSAGE = "equal logs";
 
     private ReplicaLogComparer() {}
 
@@ -23,17 +23,17 @@ public final class ReplicaLogComparer {
     private static final class LogDigest {
         private long firstIndex = -1;
         private int count;
-        private long[] entries = new long[1024];
+        private long[] entryDigests = new long[1024];
 
         private void add(LogEntry entry) {
             if (firstIndex < 0) {
                 firstIndex = entry.index();
             }
             int at = (int) (entry.index() - firstIndex);
-            if (at >= entries.length) {
-                entries = Arrays.copyOf(entries, 2 * at);
+            if (at >= entryDigests.length) {
+                entryDigests = Arrays.copyOf(entryDigests, 2 * at);
             }
-            entries[at] = entry.term() << 32 | (entry.payloadCrc() & 0xffff_ffffL);
+            entryDigests[at] = entry.term() << 32 | (entry.payloadCrc() & 0xffff_ffffL);
             count = Math.max(count, at + 1);
         }
 
@@ -46,17 +46,17 @@ public final class ReplicaLogComparer {
         }
 
         private long digestAt(long index) {
-            return entries[(int) (index - firstIndex)];
+            return entryDigests[(int) (index - firstIndex)];
         }
 
-        private String text(long index) {
+        private String describeEntry(long index) {
             long entry = digestAt(index);
             return String.format(Locale.ROOT, "term %d, crc %08x", entry >>> 32, (int) entry);
         }
     }
 
     /**
-     * Compares the Raft logs of the replicas with which the cluster was created. Returns {@link #EQUAL_LOGS} followed by the
+     * Compares the Raft logs of the replicas with which the cluster was created. Returns {@link #EQUAL_LOGS_MESSAGE} followed by the
      * compared index range, or a description of the first difference.
      */
     static String compare(ProcessCluster cluster) {
@@ -66,11 +66,12 @@ public final class ReplicaLogComparer {
 
     /**
      * Compares the Raft logs of the given replicas, and checks that each log reaches the index {@code committed}.
-     * Returns a text that starts with {@link #EQUAL_LOGS}, or a description of the first problem.
+     * Returns a text that starts with {@link #EQUAL_LOGS_MESSAGE}, or a description of the first problem.
      */
     public static String compare(ProcessCluster cluster, List<Integer> replicas, long committed) {
-        List<LogDigest> logs =
-                replicas.stream().map(replica -> read(cluster, replica)).toList();
+        List<LogDigest> logs = replicas.stream()
+                .map(replica -> readLogDigest(cluster, replica))
+                .toList();
         for (int i = 0; i < logs.size(); i++) {
             if (logs.get(i).lastIndex() < committed) {
                 return "INCOMPLETE: replica " + replicas.get(i) + " ends at index "
@@ -84,21 +85,21 @@ public final class ReplicaLogComparer {
             for (int i = 1; i < logs.size(); i++) {
                 if (logs.get(i).digestAt(index) != logs.get(0).digestAt(index)) {
                     return "DIFFERENT at index " + index + ": replica " + replicas.get(0) + " holds "
-                            + logs.get(0).text(index) + ", replica " + replicas.get(i) + " holds "
-                            + logs.get(i).text(index);
+                            + logs.get(0).describeEntry(index) + ", replica " + replicas.get(i) + " holds "
+                            + logs.get(i).describeEntry(index);
                 }
             }
         }
-        return EQUAL_LOGS + " on " + logs.size() + " replicas, " + Math.max(0, end - begin + 1)
+        return EQUAL_LOGS_MESSAGE + " on " + logs.size() + " replicas, " + Math.max(0, end - begin + 1)
                 + " entries up to index " + end;
     }
 
     /** Returns the last log index of a stopped replica. */
     static long lastIndex(ProcessCluster cluster, int replica) {
-        return read(cluster, replica).lastIndex();
+        return readLogDigest(cluster, replica).lastIndex();
     }
 
-    private static LogDigest read(ProcessCluster cluster, int replica) {
+    private static LogDigest readLogDigest(ProcessCluster cluster, int replica) {
         LogDigest log = new LogDigest();
         try (Stream<Path> files = Files.walk(cluster.replicaDirectory(replica))) {
             for (Path segment : files.filter(

@@ -2,7 +2,7 @@ package io.argosy.chaos;
 
 import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT_CODE;
 import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
-import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.sendRequestFields;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -59,7 +59,7 @@ class AbusiveClientsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MIB = 1 << 20;
     private static final int STALLED_STREAMS = 2_000;
-    private static final int STALLED_AT_ONCE_MAX = 128;
+    private static final int CONCURRENT_STALLED_STREAMS_MAX = 128;
     private static final int GROUPS = 10_000;
     private static final int FILTER_CHARS = 250_000;
     private static final int UNREAD_FETCHES = 300;
@@ -67,20 +67,20 @@ class AbusiveClientsIT {
     /** More than the socket buffers of both sides can hold. */
     private static final long UNREAD_REQUEST_BYTES_MAX = 128L * MIB;
 
-    private static final int UNKNOWN_REQUEST = 9999;
+    private static final int UNKNOWN_REQUEST_CODE = 9999;
 
     private static final int SUCCESS_CODE = 0;
     private static final int BUSY_CODE = 2;
     private static final int UNSUPPORTED_CODE = 3;
     private static final int ILLEGAL_MESSAGE_CODE = 13;
     private static final int UNAVAILABLE_CODE = 14;
-    private static final int NO_PERMISSION = 16;
+    private static final int NO_PERMISSION_CODE = 16;
 
     @AutoClose
     private static TestCluster cluster;
 
     private static String tenantSecret;
-    private static String shopSecret;
+    private static String shopUserSecret;
 
     private int leader;
     private final AtomicInteger stalledStreams = new AtomicInteger();
@@ -91,7 +91,7 @@ class AbusiveClientsIT {
         cluster = TestCluster.start("abusive-clients", Map.of("ARGOSY_JAVA_OPTS", "-Xms256m -Xmx256m -Xmn53m"));
         cluster.runCli("user", "create", "admin", "--superuser");
         tenantSecret = createUser("tenant");
-        shopSecret = createUser("shop");
+        shopUserSecret = createUser("shop");
         cluster.runCli("acl", "grant", "tenant", "subscribe", "topic:tenant*");
         cluster.runCli("acl", "grant", "tenant", "subscribe", "group:tenant*");
         cluster.runCli("cluster", "access", "log");
@@ -110,14 +110,14 @@ class AbusiveClientsIT {
         leader = cluster.awaitLeader();
         AtomicBoolean over = new AtomicBoolean();
         ExecutorService threads = Executors.newCachedThreadPool();
-        try (RemotingSocket remoting = new RemotingSocket(cluster.replicaPort(leader), "shop", shopSecret);
+        try (RemotingSocket remoting = new RemotingSocket(cluster.replicaPort(leader), "shop", shopUserSecret);
                 ArgosyClient client = TestCluster.client(cluster.replicaAddress(leader))
                         .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
-                        .accessKey("shop", shopSecret)
+                        .accessKey("shop", shopUserSecret)
                         .build();
                 Producer producer = client.producer().build()) {
             Send byRemoting =
-                    bytes -> remoting.call(SEND_CODE, sendFields("shop"), ByteString.copyFrom(new byte[bytes]))
+                    bytes -> remoting.call(SEND_CODE, sendRequestFields("shop"), ByteString.copyFrom(new byte[bytes]))
                             .code();
             Send byStream = bytes -> {
                 producer.send(Message.builder("shop", new byte[bytes]).build());
@@ -134,7 +134,7 @@ class AbusiveClientsIT {
             leaveFetchesUnread(); // Before the groups use up the session memory that the streams need.
             registerGroupsWithLargeFilters();
             sendExpandingFrames();
-            try (RemotingSocket consumer = new RemotingSocket(cluster.replicaPort(leader), "shop", shopSecret)) {
+            try (RemotingSocket consumer = new RemotingSocket(cluster.replicaPort(leader), "shop", shopUserSecret)) {
                 String heartbeat = "{\"clientID\":\"shop\",\"producerDataSet\":[{\"groupName\":\"p\"}]}";
                 assertThat(consumer.call(HEARTBEAT_CODE, Map.of(), heartbeat).remark())
                         .isEmpty();
@@ -150,7 +150,7 @@ class AbusiveClientsIT {
             assertThat(streamSends.get().print("Java client sends of the other user"))
                     .containsOnlyKeys(SUCCESS_CODE);
             assertThat(cluster.isAlive(leader)).isTrue();
-            assertThat(cluster.log(leader)).doesNotContain("OutOfMemoryError", "OutOfDirectMemoryError");
+            assertThat(cluster.readLog(leader)).doesNotContain("OutOfMemoryError", "OutOfDirectMemoryError");
         } finally {
             over.set(true);
             threads.shutdownNow();
@@ -198,7 +198,7 @@ class AbusiveClientsIT {
                     MessagingServiceGrpc.getSendMessageMethod().getFullMethodName(), Map.of(), announcedBytes[i % 3]);
         }
         int opened = stalledStreams.addAndGet(STALLED_STREAMS);
-        await().atMost(TIMEOUT).until(() -> stalled.endedStreams() >= opened - STALLED_AT_ONCE_MAX);
+        await().atMost(TIMEOUT).until(() -> stalled.endedStreams() >= opened - CONCURRENT_STALLED_STREAMS_MAX);
         return SUCCESS_CODE;
     }
 
@@ -208,7 +208,7 @@ class AbusiveClientsIT {
         long sentBytes = 0;
         try (RemotingSocket connection = new RemotingSocket(cluster.replicaPort(leader), "", "")) {
             while (sentBytes < UNREAD_REQUEST_BYTES_MAX) {
-                connection.send(UNKNOWN_REQUEST, Map.of(), body);
+                connection.send(UNKNOWN_REQUEST_CODE, Map.of(), body);
                 sentBytes += body.size();
             }
         } catch (SocketException disconnected) {
@@ -240,7 +240,8 @@ class AbusiveClientsIT {
 
     /** Without a share, these responses would take 1.2 GB. */
     private void leaveFetchesUnread() throws Exception {
-        Received sent = tenantSocket().call(SEND_CODE, sendFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]));
+        Received sent =
+                tenantSocket().call(SEND_CODE, sendRequestFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]));
         assertThat(sent.remark()).isEmpty();
         // A fixed window, because gRPC would otherwise enlarge it until it has buffered whole responses.
         ManagedChannel channel = NettyChannelBuilder.forTarget(cluster.replicaAddress(leader))
@@ -265,20 +266,20 @@ class AbusiveClientsIT {
         ByteString batch = RemotingSocket.batchOf(200_000);
         RemotingSocket tenant = tenantSocket();
 
-        assertThat(repeat(2_000, () -> tenant.call(SEND_CODE, sendFields("tenant", "sysFlag", "1"), inflating))
+        assertThat(repeat(2_000, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "sysFlag", "1"), inflating))
                         .print("frames that inflate to 16 MiB")
                         .keySet())
                 .isSubsetOf(ILLEGAL_MESSAGE_CODE, UNAVAILABLE_CODE);
-        assertThat(repeat(100, () -> tenant.call(SEND_CODE, sendFields("tenant", "batch", "true"), batch))
+        assertThat(repeat(100, () -> tenant.call(SEND_CODE, sendRequestFields("tenant", "batch", "true"), batch))
                         .print("batches of 200,000 messages"))
                 .containsOnlyKeys(ILLEGAL_MESSAGE_CODE);
-        assertThat(repeat(500, () -> tenant.call(SEND_CODE, sendFields("shop", "sysFlag", "1"), inflating))
+        assertThat(repeat(500, () -> tenant.call(SEND_CODE, sendRequestFields("shop", "sysFlag", "1"), inflating))
                         .print("frames that inflate, without permission"))
-                .containsOnlyKeys(NO_PERMISSION);
+                .containsOnlyKeys(NO_PERMISSION_CODE);
         RemotingSocket nameServer =
                 new RemotingSocket(Integer.parseInt(cluster.endpoints().split(":", -1)[1]), "", "");
         closeables.add(nameServer);
-        assertThat(repeat(20, () -> nameServer.call(SEND_CODE, sendFields("shop", "batch", "true"), batch))
+        assertThat(repeat(20, () -> nameServer.call(SEND_CODE, sendRequestFields("shop", "batch", "true"), batch))
                         .print("anonymous batches of 200,000 messages to the name server"))
                 .containsOnlyKeys(UNSUPPORTED_CODE);
 
@@ -327,19 +328,19 @@ class AbusiveClientsIT {
     private static final class Responses {
 
         private final Map<Integer, Integer> countsByCode = new TreeMap<>();
-        private final List<Long> nanos = new ArrayList<>();
+        private final List<Long> latenciesNanos = new ArrayList<>();
 
         int add(Callable<Integer> request) throws Exception {
             long startNanos = System.nanoTime();
             int code = request.call();
-            nanos.add(System.nanoTime() - startNanos);
+            latenciesNanos.add(System.nanoTime() - startNanos);
             countsByCode.merge(code, 1, Integer::sum);
             return code;
         }
 
         /** Prints the figures, and returns the number of responses by code. */
         Map<Integer, Integer> print(String subject) {
-            List<Long> sorted = nanos.stream().sorted().toList();
+            List<Long> sorted = latenciesNanos.stream().sorted().toList();
             System.out.printf(
                     Locale.ROOT,
                     "FIGURE %s: responses by code %s, median %.1f ms, maximum %.1f ms%n",

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ArgosyClientOrderingIT {
 
     private static final int GROUPS = 200;
-    private static final int MESSAGES_OF_A_GROUP = 30;
+    private static final int MESSAGES_PER_GROUP = 30;
     private static final int THREADS = 64;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -61,7 +61,7 @@ class ArgosyClientOrderingIT {
 
     /** Processes message groups concurrently, and checks the order within each. */
     private final class OrderChecker {
-        private final Map<String, Integer> lastStepByGroup = new ConcurrentHashMap<>();
+        private final Map<String, Integer> lastSequenceByGroup = new ConcurrentHashMap<>();
         private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
         /** No thread goes on before all have a group. */
@@ -76,14 +76,14 @@ class ArgosyClientOrderingIT {
             try {
                 allThreadsBusy.countDown();
                 allThreadsBusy.await();
-                int before = lastStepByGroup.getOrDefault(group, 0);
+                int before = lastSequenceByGroup.getOrDefault(group, 0);
                 if (number > before + 1) {
                     problems.add(group + " has " + number + " after " + before);
                 }
                 if (message.deliveryAttempt() == 1 && number == 5 && group.hashCode() % 10 == 0) {
                     return ConsumeResult.FAILURE;
                 }
-                lastStepByGroup.put(group, Math.max(before, number));
+                lastSequenceByGroup.put(group, Math.max(before, number));
                 return ConsumeResult.SUCCESS;
             } finally {
                 inFlight.remove(group);
@@ -91,13 +91,13 @@ class ArgosyClientOrderingIT {
         }
 
         boolean isComplete() {
-            return lastStepByGroup.size() == GROUPS
-                    && lastStepByGroup.values().stream().allMatch(last -> last == MESSAGES_OF_A_GROUP);
+            return lastSequenceByGroup.size() == GROUPS
+                    && lastSequenceByGroup.values().stream().allMatch(last -> last == MESSAGES_PER_GROUP);
         }
     }
 
     @Test
-    void orderingDelaysAndTransactionsSurviveALeaderKill() {
+    void fifoDelayedAndTransactionalMessagesSurviveALeaderKill() {
         OrderChecker steps = new OrderChecker();
         Set<String> received = ConcurrentHashMap.newKeySet();
         Map<String, Instant> due = new ConcurrentHashMap<>();
@@ -135,14 +135,14 @@ class ArgosyClientOrderingIT {
                         .build());
             }
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
-            for (int number = 1; number <= MESSAGES_OF_A_GROUP; number++) {
+            for (int number = 1; number <= MESSAGES_PER_GROUP; number++) {
                 for (int group = 0; group < GROUPS; group++) {
                     sends.add(producer.sendAsync(Message.builder(
                                     "our-steps", Integer.toString(number).getBytes(UTF_8))
                             .messageGroup("order-" + group)
                             .build()));
                 }
-                if (number == MESSAGES_OF_A_GROUP / 2) {
+                if (number == MESSAGES_PER_GROUP / 2) {
                     sends.get(0).join();
                     cluster.kill(cluster.awaitLeader());
                 }

@@ -54,7 +54,7 @@ class BadInputIT {
     }
 
     @Test
-    void topicNameOf127CharactersIsTheLongest() {
+    void topicNameIsLimitedTo127Characters() {
         assertSend(message("t".repeat(127), "M2", "x"), Code.OK);
         assertSend(message("t".repeat(128), "M3", "x"), Code.ILLEGAL_TOPIC);
     }
@@ -72,7 +72,7 @@ class BadInputIT {
     }
 
     @Test
-    void bodyOf4MiBIsTheLargest() {
+    void bodyIsLimitedTo4MiB() {
         ByteString largest = ByteString.copyFrom(new byte[4 << 20]);
 
         assertSend(message("large", "M5", "").setBody(largest), Code.OK);

@@ -68,13 +68,13 @@ class BitFlipIT {
     }
 
     @AfterAll
-    static void allLogsAreEqual() {
+    static void assertAllLogsEqual() {
         if (cluster == null) {
             return; // It did not start.
         }
         try (TestCluster stopped = cluster) {
             stopped.stop();
-            assertThat(ReplicaLogComparer.compare(stopped)).startsWith(ReplicaLogComparer.EQUAL_LOGS);
+            assertThat(ReplicaLogComparer.compare(stopped)).startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
         }
     }
 
@@ -85,7 +85,7 @@ class BitFlipIT {
             sealed.remove(sealed.size() - 1);
             long before = scrub().get("damaged").asLong();
             flipByte(sealed.get(0), Files.size(sealed.get(0)) / 2);
-            flipFirstBody(sealed.get(sealed.size() - 1));
+            corruptFirstMessageBody(sealed.get(sealed.size() - 1));
             flipByte(files(".index").get(1), 50);
             flipByte(cluster.replicaDirectory(victim).resolve("hardstate"), 9);
             flipByte(cluster.replicaDirectory(victim).resolve("tailmark"), 9);
@@ -93,7 +93,7 @@ class BitFlipIT {
 
             assertThat(scrubAndAssertRepaired()).isGreaterThanOrEqualTo(before + 2);
             awaitHealthy();
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
     }
@@ -106,13 +106,13 @@ class BitFlipIT {
             sealed.remove(sealed.size() - 1);
             long before = scrub().get("damaged").asLong();
             for (Path file : sealed) {
-                flipFirstBody(file);
+                corruptFirstMessageBody(file);
             }
 
             // Until the repair or a failover, a read is rejected or ends early.
             await().ignoreException(StatusRuntimeException.class).until(() -> servedMessageCount() == MESSAGES);
             assertThat(scrubAndAssertRepaired()).isGreaterThanOrEqualTo(before + sealed.size());
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
     }
@@ -123,19 +123,19 @@ class BitFlipIT {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> log = files(".log");
             flipByte(log.get(log.size() - 1), BIT_FLIP_POSITION);
-            flipByte(state("MANIFEST-\\d+"), 9);
-            flipByte(state("CURRENT"), 9);
-            flipByte(state("OPTIONS-\\d+"), 9);
-            flipByte(state("IDENTITY"), 9);
+            flipByte(findStateFile("MANIFEST-\\d+"), 9);
+            flipByte(findStateFile("CURRENT"), 9);
+            flipByte(findStateFile("OPTIONS-\\d+"), 9);
+            flipByte(findStateFile("IDENTITY"), 9);
             flipByte(directory.resolve("identity"), 9);
 
             scrubAndAssertRepaired();
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
 
             // The scrub wrote the identity again; RocksDB reads these files of its own at a start only.
             stopVictim();
             cluster.restart(victim);
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
     }
@@ -169,7 +169,7 @@ class BitFlipIT {
             flipByte(directory.resolve("identity"), 9);
             cluster.restart(victim);
 
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
     }
@@ -179,11 +179,11 @@ class BitFlipIT {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             cluster.kill(victim);
             List<Path> log = files(".log");
-            appendHalfAWrite(log.get(log.size() - 1));
+            appendTornWrite(log.get(log.size() - 1));
 
             cluster.restart(victim);
 
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
     }
@@ -194,24 +194,25 @@ class BitFlipIT {
             // An orderly stop leaves tables.
             stopVictim();
             cluster.restart(victim);
-            flipByte(state("\\d+\\.sst"), 9);
+            flipByte(findStateFile("\\d+\\.sst"), 9);
             cluster.cliResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
             await().until(this::victimIsDown);
             cluster.restart(victim);
 
             stopVictim();
-            flipByte(state("OPTIONS-\\d+"), 9);
-            flipByte(state("IDENTITY"), 9);
-            flipByte(state("\\d+\\.sst"), 9);
-            int logLength = cluster.log(victim).length();
-            BooleanSupplier rebuilt = () -> cluster.log(victim).indexOf("its files were moved aside", logLength) >= 0;
+            flipByte(findStateFile("OPTIONS-\\d+"), 9);
+            flipByte(findStateFile("IDENTITY"), 9);
+            flipByte(findStateFile("\\d+\\.sst"), 9);
+            int logLength = cluster.readLog(victim).length();
+            BooleanSupplier rebuilt =
+                    () -> cluster.readLog(victim).indexOf("its files were moved aside", logLength) >= 0;
             // Unless opening the store reads that block, the scrub after the start finds it and stops the replica.
             cluster.scriptResult("restart", Integer.toString(victim));
             await().until(() -> rebuilt.getAsBoolean() || victimIsDown());
             cluster.start();
             assertThat(rebuilt.getAsBoolean()).as("the state was rebuilt").isTrue();
 
-            victimLeadsAndServesWhatWasSent();
+            assertVictimServesAllMessages();
             assertThat(load.finish()).isNotEmpty();
         }
     }
@@ -221,7 +222,7 @@ class BitFlipIT {
     }
 
     /** A fixed position can be in the padding between two records, which holds no data and has no checksum. */
-    private static void flipFirstBody(Path segment) throws IOException {
+    private static void corruptFirstMessageBody(Path segment) throws IOException {
         Matcher body =
                 Pattern.compile("-xxxx|load-\\d").matcher(Files.readString(segment, StandardCharsets.ISO_8859_1));
         assertThat(body.find()).as("%s has a message", segment).isTrue();
@@ -247,7 +248,7 @@ class BitFlipIT {
         }
     }
 
-    private Path state(String name) throws IOException {
+    private Path findStateFile(String name) throws IOException {
         try (Stream<Path> files = Files.list(cluster.replicaDirectory(victim).resolve("state"))) {
             return files.filter(file -> file.getFileName().toString().matches(name))
                     .max(Path::compareTo)
@@ -284,7 +285,7 @@ class BitFlipIT {
         });
     }
 
-    private void victimLeadsAndServesWhatWasSent() {
+    private void assertVictimServesAllMessages() {
         // The transfer is rejected if the victim is already the leader.
         ScriptResult transfer =
                 cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victim));
@@ -302,7 +303,7 @@ class BitFlipIT {
     }
 
     /** What a crash in the middle of a write leaves: the first bytes of the last batch once more, after it. */
-    private static void appendHalfAWrite(Path file) throws Exception {
+    private static void appendTornWrite(Path file) throws Exception {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             long end = bytes.length();
             byte[] half = new byte[100];

@@ -35,7 +35,7 @@ final class Browser implements AutoCloseable {
     private final Process process;
     private final Path directory;
     private final WebSocket socket;
-    private final AtomicInteger number = new AtomicInteger();
+    private final AtomicInteger commandIdCounter = new AtomicInteger();
     private final Map<Integer, CompletableFuture<JsonNode>> pendingCommands = new ConcurrentHashMap<>();
     private final Queue<String> errors = new ConcurrentLinkedQueue<>();
 
@@ -151,7 +151,7 @@ final class Browser implements AutoCloseable {
     }
 
     private JsonNode sendCommand(String method, Map<String, Object> parameters) throws Exception {
-        int id = number.incrementAndGet();
+        int id = commandIdCounter.incrementAndGet();
         CompletableFuture<JsonNode> response = new CompletableFuture<>();
         pendingCommands.put(id, response);
         ObjectNode request = JSON.createObjectNode().put("id", id).put("method", method);

@@ -13,7 +13,7 @@ class ChaosCommandIT {
 
     @Test
     void leaderKillViolatesNoGuarantee() throws Exception {
-        Path directory = TestCluster.work("chaos-command");
+        Path directory = TestCluster.workPath("chaos-command");
         RunDirectoryCleaner.delete(directory);
         Map<String, String> environment = TestCluster.withTestDefaults(
                 Map.of("CHAOS_FAULTS", "1", "JAVA_OPTS", String.join(" ", TestCluster.JVM_FLAGS)));
@@ -27,7 +27,7 @@ class ChaosCommandIT {
         assertThat(result.at("/totals/stored").asLong()).isPositive();
         assertThat(result.at("/totals/delivered").asLong()).isPositive();
         assertThat(result.get("anomalies")).isNotEmpty().allMatch(count -> count.asLong() == 0);
-        assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL_LOGS);
+        assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
         assertThat(directory.resolve("report.html")).isNotEmptyFile();
         RunDirectoryCleaner.delete(directory);
     }

@@ -32,10 +32,11 @@ final class ChaosScenarioRunner {
     /** Runs a script that starts its own cluster in the directory. The output is stored beside that directory. */
     static void assertScriptSucceeds(String script, String arguments, Path directory, Map<String, String> environment)
             throws IOException, InterruptedException {
-        Path output = Files.createDirectories(TestCluster.work()).resolve(directory.getFileName() + ".log");
+        Path output = Files.createDirectories(TestCluster.workPath()).resolve(directory.getFileName() + ".log");
         try (PortBlockReservation reservation = TestCluster.claimPorts()) {
             String basePort = Integer.toString(reservation.ports().namesrv());
-            ProcessBuilder builder = new ProcessBuilder(TestCluster.home(script).toString());
+            ProcessBuilder builder =
+                    new ProcessBuilder(TestCluster.homePath(script).toString());
             builder.command().addAll(List.of(arguments.split(" ", -1)));
             builder.command().addAll(List.of("--dir", directory.toString(), "--base-port", basePort));
             builder.environment().putAll(environment);
@@ -52,12 +53,12 @@ final class ChaosScenarioRunner {
     }
 
     private static void run(String scenario, PortBlockReservation reservation) throws IOException {
-        Path directory = TestCluster.work("chaos-" + scenario);
+        Path directory = TestCluster.workPath("chaos-" + scenario);
         RunDirectoryCleaner.delete(directory);
 
         String basePort = Integer.toString(reservation.ports().namesrv());
         List<String> options =
-                new ArrayList<>(List.of("--home", TestCluster.home().toString()));
+                new ArrayList<>(List.of("--home", TestCluster.homePath().toString()));
         options.addAll(List.of("--dir", directory.toString(), "--base-port", basePort));
         options.addAll(List.of("--seconds", "0", "--rate", "200"));
         if (scenario.equals("S9")) {

@@ -31,21 +31,21 @@ class ClientErrorsIT {
 
     private static final String SECRET = "a-secret-of-all-these-users";
     private static final String TOPIC = "refusals";
-    private static final int SECONDS_MAX = 60;
+    private static final int TIMEOUT_SECONDS = 60;
 
     private static TestCluster cluster;
 
-    /** @param row the start of this case's row in the page's table of errors */
-    private record Case(String row, String user, String secret, String action, String topic) {
+    /** @param errorTableRowPrefix the start of this case's row in the page's table of errors */
+    private record Case(String errorTableRowPrefix, String user, String secret, String action, String topic) {
 
         String[] arguments(String endpoint) {
             return new String[] {endpoint, user, secret, action, topic, action.equals("send") ? "1" : "billing"};
         }
 
         /** Returns the documented error, with this case's user and topic. */
-        String text() throws IOException {
-            String line = Files.readAllLines(TestCluster.home("docs/reference/errors.md")).stream()
-                    .filter(each -> each.startsWith("| " + row))
+        String documentedErrorText() throws IOException {
+            String line = Files.readAllLines(TestCluster.homePath("docs/reference/errors.md")).stream()
+                    .filter(each -> each.startsWith("| " + errorTableRowPrefix))
                     .findFirst()
                     .orElseThrow();
             return line.substring(line.indexOf('`') + 1, line.lastIndexOf('`'))
@@ -137,7 +137,7 @@ class ClientErrorsIT {
     }
 
     @Test
-    void nodeApplicationsSeeTheErrorReason() throws Exception {
+    void nodeJsApplicationsSeeTheErrorReason() throws Exception {
         NodeClient node = NodeClient.find("refusals-node");
         SoftAssertions softly = new SoftAssertions();
 
@@ -146,7 +146,7 @@ class ClientErrorsIT {
                 softly.assertThat(run(node, rejected.arguments(server)))
                         .as("%s at %s", rejected, server)
                         .startsWith("startup: ")
-                        .contains(rejected.text());
+                        .contains(rejected.documentedErrorText());
             }
         }
         softly.assertThat(run(node, cluster.peerAddress(1), "slow", SECRET, "send", TOPIC, "1"))
@@ -158,7 +158,7 @@ class ClientErrorsIT {
 
     private static String run(NodeClient node, String... arguments) throws Exception {
         return node.run(
-                SECONDS_MAX,
+                TIMEOUT_SECONDS,
                 Stream.concat(Stream.of("refused.js"), Stream.of(arguments)).toArray(String[]::new));
     }
 
@@ -169,16 +169,16 @@ class ClientErrorsIT {
 
         for (String server : servers()) {
             for (Case rejected : casesWith(NO_PERMISSION_PYTHON)) {
-                softly.assertThat(python.run(SECONDS_MAX, "refused.py", rejected.arguments(server)))
+                softly.assertThat(python.run(TIMEOUT_SECONDS, "refused.py", rejected.arguments(server)))
                         .as("%s at %s", rejected, server)
-                        .contains(rejected.action + ": ", rejected.text());
+                        .contains(rejected.action + ": ", rejected.documentedErrorText());
             }
         }
         softly.assertThat(python.run(
-                        SECONDS_MAX, "refused.py", cluster.peerAddress(1), "slow", SECRET, "send", TOPIC, "1"))
+                        TIMEOUT_SECONDS, "refused.py", cluster.peerAddress(1), "slow", SECRET, "send", TOPIC, "1"))
                 .contains("send: failed to fetch topic:" + TOPIC + " route");
-        softly.assertThat(
-                        python.run(SECONDS_MAX, "refused.py", cluster.endpoints(), "slow", SECRET, "send", TOPIC, "6"))
+        softly.assertThat(python.run(
+                        TIMEOUT_SECONDS, "refused.py", cluster.endpoints(), "slow", SECRET, "send", TOPIC, "6"))
                 .as("a rate quota must not fail the sends, because this client does not retry them")
                 .contains("done");
         softly.assertAll();

@@ -44,7 +44,7 @@ class ConsoleIT {
     private static final String LONG_GROUP = LONG_NAME.substring(7);
 
     private static final String XSS_PAYLOAD = "<img src=x onerror=\"window.pwned=1\">'\"";
-    private static final String RIGHT_TO_LEFT = "\u202eevil\u202c \u0645\u0631\u062d\u0628\u0627";
+    private static final String RIGHT_TO_LEFT_TEXT = "\u202eevil\u202c \u0645\u0631\u062d\u0628\u0627";
 
     /** A path prefix that a reverse proxy adds. */
     private static final String PROXY_PATH = "/tools/argosy/";
@@ -82,11 +82,11 @@ class ConsoleIT {
                 program.isPresent(),
                 "SKIPPED: there is no chromium (Debian: apt-get install chromium), so the console's pages are not tested");
         cluster = shared;
-        directory = TestCluster.work("console");
+        directory = TestCluster.workPath("console");
         Files.createDirectories(directory);
         createTestData();
         ProcessBuilder builder =
-                new ProcessBuilder(TestCluster.home("scripts/argosy").toString(), "console", "--port", "0");
+                new ProcessBuilder(TestCluster.homePath("scripts/argosy").toString(), "console", "--port", "0");
         Map<String, String> environment = builder.redirectErrorStream(true).environment();
         environment.put("ARGOSY_ENDPOINTS", cluster.endpoints());
         environment.put("ARGOSY_SECRET_FILE", cluster.secretFile().toString());
@@ -110,7 +110,7 @@ class ConsoleIT {
         cluster.runCli("group", "create", "--attempts", "1", "--", "-reads");
         cluster.runCli("produce", "-m", "first", "--", "-looks");
         cluster.runCli("consume", "--group=-reads", "--count", "1", "--", "-looks");
-        cluster.runCli("produce", "-k", XSS_PAYLOAD, "-m", XSS_PAYLOAD + "\n" + RIGHT_TO_LEFT, "--", "-looks");
+        cluster.runCli("produce", "-k", XSS_PAYLOAD, "-m", XSS_PAYLOAD + "\n" + RIGHT_TO_LEFT_TEXT, "--", "-looks");
         cluster.runCli("produce", "looks", "-m", "later", "--after", "1h");
         cluster.runCli("consume", LONG_NAME, "--group", LONG_GROUP, "--until-end");
         cluster.runCli("dlq", "move", "--", "-reads", "-looks", "0", "1");
@@ -240,7 +240,7 @@ class ConsoleIT {
     }
 
     /** Shows the page as if the console's answer had these fields, and returns its text. */
-    private static String openWithResponse(String page, String fields) throws Exception {
+    private static String openPageWithStubbedResponse(String page, String fields) throws Exception {
         browser.evaluate("window.asks = fetch; window.fetch = async () => new Response(JSON.stringify("
                 + "{ now: Date.now(), at: Date.now(), marks: {}, " + fields + " })); true");
         try {
@@ -254,7 +254,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void searchReportsOnlyKnownDeliveryStates() throws Exception {
-        String found = openWithResponse("messages?key=k", """
+        String found = openPageWithStubbedResponse("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },
                   { outcomes: [{ name: 'billing', state: 'DONE', again: true }] }]
                   .map(m => ({ messageId: '1', topic: 't', storedAt: '2026-01-31T12:00:00Z', ...m }))
@@ -275,7 +275,7 @@ class ConsoleIT {
         assertThat(openPage("backup"))
                 .contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
 
-        String text = openWithResponse("backup", """
+        String text = openPageWithStubbedResponse("backup", """
                 list: { items: [{ brokerGroup: 'g1', state: 'failing', lagMillis: 180000, sizeBytes: 12 << 20, windowMillis: 6048e5,
                   url: 's3://acme/prod', encrypted: true, problem: '<img src=x> timed out', damage: 'chunk 7 is missing',
                   restorableFrom: '2020-01-31T01:00:00Z', archivedUntil: '2020-01-31T04:00:00Z',
@@ -308,7 +308,7 @@ class ConsoleIT {
     void timestampsInUserContentAreNotConverted() throws Exception {
         String typed = "2026-01-31T12:00:00Z";
 
-        String life = openWithResponse("messages/1", """
+        String life = openPageWithStubbedResponse("messages/1", """
                 life: { messageId: '1', keys: [], properties: {}, outcomes: [], whole: true, bornAt: '2026-02-01T00:00:00Z', events: [
                   { at: '2026-02-01T00:00:00Z', what: 'TAKEN', until: '2026-02-01T00:00:30Z', text: 'by job-%s, until 2026-02-01T00:00:30Z' }] }
                 """.formatted(typed));
@@ -323,7 +323,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void chartTimeAxisSpansTheMeasuredPeriod() throws Exception {
-        String topics = openWithResponse("topics", """
+        String topics = openPageWithStubbedResponse("topics", """
                 all: 2, from: 0, items: [1, 30].map(steps => ({ name: 't', retentionMillis: 1, brokerGroups: [],
                   past: Array.from({ length: 288 }, (none, i) => (i < 288 - steps ? null : 5)) }))
                 """);
@@ -339,7 +339,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void jsonBodiesAreIndentedWithoutChangingAnyToken() throws Exception {
-        openWithResponse("messages/1", """
+        openPageWithStubbedResponse("messages/1", """
                 life: { messageId: '1', keys: [], properties: {}, outcomes: [], events: [], whole: true, bornAt: '2026-02-01T00:00:00Z',
                   body: String.raw`{"id":12345678901234567891,"2":[1.10, {},[ ]],"note":"<img src=x>, \\"{a}\\": \\\\"}` }
                 """);
@@ -401,7 +401,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void lagChartUpdatesWithNewSamplesAndRatesAreLabelled() throws Exception {
-        String text = openWithResponse("groups/g", """
+        String text = openPageWithStubbedResponse("groups/g", """
                 group: { clients: ['c'], attempts: 3 }, members: { c: 7.6 }, reasons: [], stepMillis: 6e4,
                 figures: { state: 'GROWS', lag: 800, taking: 3.9, arriving: 80, clients: 1, topics: [] },
                 past: Array.from({ length: 120 }, (none, i) => (i < 112 ? null : (i - 111) * 100))
@@ -425,24 +425,24 @@ class ConsoleIT {
     void deadLetterHeadlineCountsTheMessagesOfTheTable() throws Exception {
         String deadLetters = "letters: { letters: 412, lookedAt: 412, reasons: [] }, figures: ";
 
-        assertThat(openWithResponse("dead/g", deadLetters + "{ all: 406, deadLetters: 406 }"))
+        assertThat(openPageWithStubbedResponse("dead/g", deadLetters + "{ all: 406, deadLetters: 406 }"))
                 .contains("412 dead-letter messages are pending")
                 .doesNotContain("redriven");
-        assertThat(openWithResponse("dead/h", deadLetters + "{ all: 406, deadLetters: 6 }"))
+        assertThat(openPageWithStubbedResponse("dead/h", deadLetters + "{ all: 406, deadLetters: 6 }"))
                 .containsPattern("\\b12 dead-letter messages are pending");
     }
 
     @Test
     @LongRun
     void listsShowRetriesAndExactRetentionPeriodsAndNoDashForKnownValues() throws Exception {
-        String groups = openWithResponse("groups", """
+        String groups = openPageWithStubbedResponse("groups", """
                 all: 1, from: 0, items: [{ name: 'g', state: 'FAILING', lag: 0, lagSeconds: 0, arriving: 0, taking: 0,
                   clients: 1, deadLetters: 0, pendingRetries: 20 }]
                 """);
         assertThat(groups).contains("Pending retries: 20").doesNotContain("–");
         assertThat(browser.evaluate(LAYOUT_CHECK_SCRIPT)).isEmpty();
 
-        String topics = openWithResponse("topics", """
+        String topics = openPageWithStubbedResponse("topics", """
                 all: 2, from: 0, items: [36, 72].map(hours => ({ name: 't', retentionMillis: hours * 36e5, rate: 0,
                   messages: 0, storedBytes: 0, unreadBytes: 0, protected: true, brokerGroups: [], past: [] }))
                 """);
@@ -477,7 +477,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void mobileMenuShowsTheBadgeOfTheWorstIssue() throws Exception {
-        openWithResponse("transactions", """
+        openPageWithStubbedResponse("transactions", """
                 list: {}, marks: { dead: { count: 2, kind: 'late' }, cluster: { count: 1, kind: 'wrong' } }
                 """);
 
@@ -513,7 +513,7 @@ class ConsoleIT {
                 assertThat(browser.evaluate(UI_TEXT_SCRIPT)).as(page).doesNotContainPattern(ENGLISH_REGEX);
             }
             for (String bad : List.of("problem", "lacks", "failed", "refused: true, failed")) {
-                openWithResponse("transactions", "list: {}, " + bad + ": 'the words of a command'");
+                openPageWithStubbedResponse("transactions", "list: {}, " + bad + ": 'the words of a command'");
                 assertThat(browser.evaluate(UI_TEXT_SCRIPT)).as(bad).doesNotContainPattern(ENGLISH_REGEX);
             }
         } finally {
@@ -545,7 +545,7 @@ class ConsoleIT {
             browser.await("!!document.querySelector('input[type=password]')");
             logIn("document", "guessed");
             browser.await("/there is no user 'clerk'/.test(document.querySelector('.refused').textContent)");
-            aLateRejectionLocksNothing(secret);
+            assertLoginSurvivesStaleRejection(secret);
 
             assertThat(openPage("topics")).contains("-looks").doesNotContain(LONG_NAME);
             assertThat(openPage("messages?topic=-looks"))
@@ -562,7 +562,7 @@ class ConsoleIT {
             }
             assertThat(browser.evaluate("document.cookie")).isEmpty();
 
-            anotherTabLogsInAgain(secret);
+            assertNewTabRequiresLogin(secret);
             browser.click("#guest button");
             browser.await("!!document.querySelector('input[type=password]')");
         } finally {
@@ -575,7 +575,7 @@ class ConsoleIT {
     }
 
     /** A rejected request keeps the login form's input, and one that completes after the login keeps the page. */
-    private static void aLateRejectionLocksNothing(String secret) throws Exception {
+    private static void assertLoginSurvivesStaleRejection(String secret) throws Exception {
         browser.evaluate("""
                 import('./session.js').then(async session => {
                   const read = Response.prototype.json, form = document.querySelector('form');
@@ -605,7 +605,7 @@ class ConsoleIT {
     }
 
     /** The first tab sends no request meanwhile. Both tabs continue with the new login. */
-    private static void anotherTabLogsInAgain(String secret) throws Exception {
+    private static void assertNewTabRequiresLogin(String secret) throws Exception {
         browser.evaluate("window.other = open('#/clients'); true");
         browser.await("!!other.document.querySelector('#guest button')");
         openPage("messages?topic=-looks");
@@ -657,7 +657,7 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void userRedrivesADeadLetterAndSeesTheCommand() throws Exception {
+    void userRedrivesADeadLetterAndSeesTheEquivalentCliCommand() throws Exception {
         String text = openPage("dead/-reads");
         assertThat(text).contains("moved by an operator");
 

@@ -41,7 +41,7 @@ class ConsumerOutageIT {
 
     private static final class Application {
         final String group;
-        final List<Long> failedNanos = new CopyOnWriteArrayList<>();
+        final List<Long> failureTimesNanos = new CopyOnWriteArrayList<>();
         final Set<String> processedMessages = ConcurrentHashMap.newKeySet();
 
         Application(String group) {
@@ -50,9 +50,9 @@ class ConsumerOutageIT {
 
         /** Its last messages came 10 s apart. The first of them may have been slow. */
         boolean receivesOnlyProbes() {
-            int count = failedNanos.size();
+            int count = failureTimesNanos.size();
             return count > PROBE_DELIVERIES
-                    && failedNanos.get(count - 1) - failedNanos.get(count - 1 - PROBE_DELIVERIES)
+                    && failureTimesNanos.get(count - 1) - failureTimesNanos.get(count - 1 - PROBE_DELIVERIES)
                             > Duration.ofSeconds(10L * PROBE_DELIVERIES - 5).toNanos();
         }
     }
@@ -86,7 +86,7 @@ class ConsumerOutageIT {
 
         boolean tryProcess(Application application, MessageView view) {
             if (!Files.exists(recoveryMarker)) {
-                application.failedNanos.add(System.nanoTime());
+                application.failureTimesNanos.add(System.nanoTime());
                 return false;
             }
             application.processedMessages.add(bodyOf(view));
@@ -98,7 +98,7 @@ class ConsumerOutageIT {
             String[] words = line.split(" ", 2);
             Application application = words[0].equals(pushApplication.group) ? pushApplication : simpleApplication;
             if (words.length == 1) {
-                application.failedNanos.add(System.nanoTime());
+                application.failureTimesNanos.add(System.nanoTime());
             } else {
                 application.processedMessages.add(words[1]);
             }
@@ -109,7 +109,7 @@ class ConsumerOutageIT {
             workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
-            applications.forEach(application -> application.failedNanos.clear());
+            applications.forEach(application -> application.failureTimesNanos.clear());
             cluster.restart(killed);
             workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
             assertThat(cluster.cliOutput("group", "explain", pushApplication.group))

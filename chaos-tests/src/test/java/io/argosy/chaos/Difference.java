@@ -10,12 +10,13 @@ import java.util.stream.Stream;
 /**
  * One entry of {@code differences.txt}, which describes its own format.
  *
- * @param fault whether the difference is a known fault; otherwise it is intended
+ * @param knownBug whether the difference is a known fault; otherwise it is intended
  * @param englishCells the cells of its table row: situation, RocketMQ's behavior, Argosy's behavior
  * @param chineseCells the same cells in Chinese
- * @param lines Argosy's observations; one that starts with a client version applies only to that version
+ * @param argosyObservationLines Argosy's observations; one that starts with a client version applies only to that version
  */
-record Difference(boolean fault, List<String> englishCells, List<String> chineseCells, List<String> lines) {
+record Difference(
+        boolean knownBug, List<String> englishCells, List<String> chineseCells, List<String> argosyObservationLines) {
 
     static List<Difference> all() throws IOException {
         String text = Files.readAllLines(Observations.DIRECTORY.resolve("differences.txt")).stream()
@@ -31,10 +32,13 @@ record Difference(boolean fault, List<String> englishCells, List<String> chinese
             throw new IllegalArgumentException("an entry needs a kind, two rows and an observation: " + entry);
         }
         return new Difference(
-                entry.get(0).equals("fault"), cells(entry.get(1)), cells(entry.get(2)), entry.subList(3, entry.size()));
+                entry.get(0).equals("fault"),
+                parseTableCells(entry.get(1)),
+                parseTableCells(entry.get(2)),
+                entry.subList(3, entry.size()));
     }
 
-    private static List<String> cells(String row) {
+    private static List<String> parseTableCells(String row) {
         List<String> cells = List.of(row.split(" \\| ", -1));
         if (cells.size() != 3) {
             throw new IllegalArgumentException("a row needs three cells: " + row);
@@ -43,10 +47,10 @@ record Difference(boolean fault, List<String> englishCells, List<String> chinese
     }
 
     /** The observations in which Argosy differs from RocketMQ with a client version. */
-    static Observations observedWith(String version) throws IOException {
+    static Observations observationsForVersion(String version) throws IOException {
         List<String> lines = new ArrayList<>();
         for (Difference difference : all()) {
-            for (String line : difference.lines) {
+            for (String line : difference.argosyObservationLines) {
                 if (line.startsWith(version + ' ')) {
                     lines.add(line.substring(version.length() + 1));
                 } else if (Observations.CLIENT_VERSIONS.stream().noneMatch(line::startsWith)) {

@@ -62,7 +62,7 @@ class DiskRecoveryIT {
 
         cluster.stop();
         assertThat(ReplicaLogComparer.compare(cluster, List.of(leader, corrupt, REPLACEMENT), committed))
-                .startsWith(ReplicaLogComparer.EQUAL_LOGS);
+                .startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
     }
 
     private static void flipBitIn(String body, Path replicaDirectory) throws IOException {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class FlinkSinkIT {
 
     private static final String TOPIC = "flink-sink";
-    private static final Duration HALF_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration HALF_CHECKPOINT_INTERVAL = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<String> writtenRecords = new ArrayList<>();
@@ -27,10 +27,10 @@ class FlinkSinkIT {
         try (RemotingClientProcess sink = cluster.remotingClient(RemotingClientProcess.FLINK_SINK);
                 RemotingClientProcess reader = cluster.remotingClient("4.9.8", "poll=2000")) {
             reader.request("consuming", "consume", TOPIC, TOPIC);
-            writeForHalfAnInterval(sink, "control of the first leader");
+            writeForHalfCheckpointInterval(sink, "control of the first leader");
             cluster.killAndRestartLeader();
-            writeForHalfAnInterval(sink, "control after the failover");
-            assertThat(reader.lines("got")).isEmpty();
+            writeForHalfCheckpointInterval(sink, "control after the failover");
+            assertThat(reader.linesStartingWith("got")).isEmpty();
 
             sink.request("done", "checkpoint");
 
@@ -41,19 +41,23 @@ class FlinkSinkIT {
     }
 
     /** The control message has no check immunity. Its check shows that the broker could have checked the records. */
-    private void writeForHalfAnInterval(RemotingClientProcess sink, String control) {
-        long endNanos = System.nanoTime() + HALF_INTERVAL.toNanos();
+    private void writeForHalfCheckpointInterval(RemotingClientProcess sink, String control) {
+        long endNanos = System.nanoTime() + HALF_CHECKPOINT_INTERVAL.toNanos();
         sink.request("done", "unprotected", TOPIC, control);
-        await().atMost(HALF_INTERVAL.plus(TIMEOUT)).pollInSameThread().until(() -> {
-            String body = "record " + writtenRecords.size();
-            sink.request("done", "write", TOPIC, body);
-            writtenRecords.add(body);
-            return System.nanoTime() - endNanos >= 0
-                    && !sink.lines("checked", control).isEmpty();
-        });
+        await().atMost(HALF_CHECKPOINT_INTERVAL.plus(TIMEOUT))
+                .pollInSameThread()
+                .until(() -> {
+                    String body = "record " + writtenRecords.size();
+                    sink.request("done", "write", TOPIC, body);
+                    writtenRecords.add(body);
+                    return System.nanoTime() - endNanos >= 0
+                            && !sink.linesStartingWith("checked", control).isEmpty();
+                });
     }
 
     private static List<String> outputFields(RemotingClientProcess client, String first, int at) {
-        return client.lines(first).stream().map(line -> line.field(at)).toList();
+        return client.linesStartingWith(first).stream()
+                .map(line -> line.field(at))
+                .toList();
     }
 }

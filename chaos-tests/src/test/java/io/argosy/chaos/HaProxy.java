@@ -22,7 +22,7 @@ final class HaProxy implements AutoCloseable {
     }
 
     private static Path installPath() {
-        return TestCluster.home("target/tools/haproxy");
+        return TestCluster.homePath("target/tools/haproxy");
     }
 
     /** Returns the program, or skips the test if it is missing. */

@@ -68,7 +68,7 @@ final class HostListCluster implements AutoCloseable {
         return "127.0.0.1:" + (cli.replicaPort(slot) + 2);
     }
 
-    Path brokerFile() {
+    Path brokerConfigFile() {
         return directory.resolve("broker-g1.yaml");
     }
 
@@ -107,10 +107,10 @@ final class HostListCluster implements AutoCloseable {
     }
 
     private List<String> brokerArguments(int slot) {
-        ElectionTiming timing = ElectionTiming.relaxed(3);
+        ElectionTiming timing = ElectionTiming.withLongTestTimeouts(3);
         return List.of(
                 "broker",
-                "--config=" + brokerFile(),
+                "--config=" + brokerConfigFile(),
                 "--self=" + slot,
                 "--dataDir=" + dataDirectory(slot),
                 "--namesrv=127.0.0.1:" + (ports.ports().namesrv() + 1),
@@ -140,7 +140,7 @@ final class HostListCluster implements AutoCloseable {
     }
 
     /** Returns the output of the slot's latest process. */
-    String log(int slot) throws IOException {
+    String readLog(int slot) throws IOException {
         return Files.readString(logFile(slot));
     }
 
@@ -164,7 +164,7 @@ final class HostListCluster implements AutoCloseable {
         for (int slot : slots) {
             await().atMost(TIMEOUT)
                     .untilAsserted(
-                            () -> assertThat(readiness(slot)).as(log(slot)).contains(text));
+                            () -> assertThat(readiness(slot)).as(readLog(slot)).contains(text));
         }
     }
 

@@ -104,7 +104,7 @@ class HostListIT {
     void replacementReplicaIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
             Files.writeString(
-                    cluster.brokerFile(),
+                    cluster.brokerConfigFile(),
                     "raft.maxBytes: 32MiB\nraft.catchupBytesPerSecond: 2MiB\n",
                     StandardOpenOption.APPEND);
             startAll();
@@ -121,7 +121,7 @@ class HostListIT {
                 cluster.start(slot);
                 cluster.awaitReady(slot);
 
-                assertThat(cluster.log(slot)).contains("fetching a snapshot");
+                assertThat(cluster.readLog(slot)).contains("fetching a snapshot");
                 assertThat(cluster.runCli("raft", "status")).doesNotContain("lacks messages");
             }
             awaitVoters(3, 11, 12);
@@ -166,8 +166,9 @@ class HostListIT {
         cluster.kill(NAME_SERVER_SLOT);
         Instant earlier = Instant.now().minus(Duration.ofMinutes(61));
         Files.writeString(
-                cluster.brokerFile(),
-                Files.readString(cluster.brokerFile()).replaceFirst("bootstrap.at: .*", "bootstrap.at: " + earlier));
+                cluster.brokerConfigFile(),
+                Files.readString(cluster.brokerConfigFile())
+                        .replaceFirst("bootstrap.at: .*", "bootstrap.at: " + earlier));
         cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
         assertStaysUnready("has passed", 1, 2, 3);
 
@@ -180,7 +181,7 @@ class HostListIT {
     @Test
     void emptyHostsRestoreABackupAndThenReplaceALostDisk() throws Exception {
         String backup = "file:" + Files.createDirectory(directory.resolve("backup"));
-        Files.writeString(cluster.brokerFile(), "backup.url: " + backup + "\n", StandardOpenOption.APPEND);
+        Files.writeString(cluster.brokerConfigFile(), "backup.url: " + backup + "\n", StandardOpenOption.APPEND);
         startAll();
         cluster.runCli("backup", "enable");
         cluster.runCli("produce", TOPIC, "--queue", "0", "-m", "kept");
@@ -190,7 +191,7 @@ class HostListIT {
         cluster.runCli("backup", "hand-over", "--yes");
 
         cluster.wipe(1, 2, 3);
-        Files.writeString(cluster.brokerFile(), "restore.from: " + backup + "\n", StandardOpenOption.APPEND);
+        Files.writeString(cluster.brokerConfigFile(), "restore.from: " + backup + "\n", StandardOpenOption.APPEND);
         cluster.start(1, 2, 3);
         cluster.awaitReadiness("argosy backup promote", 1, 2, 3);
         cluster.runCli("backup", "promote", "--take-over", "--yes", "--admin", cluster.adminAddress(1));
@@ -216,7 +217,7 @@ class HostListIT {
         cluster.start(slot);
         await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
-                .until(() -> cluster.log(slot).contains(step)
+                .until(() -> cluster.readLog(slot).contains(step)
                         || cluster.readiness(slot).startsWith("ready"));
     }
 

@@ -58,13 +58,13 @@ class LoadBalancerIT {
     private static final int QUEUES = 4;
 
     /** The address from which HAProxy connects to the replicas, and its form in {@code /proc/net/tcp}. */
-    private static final String BALANCER_SOURCE = "127.0.0.2";
+    private static final String BALANCER_SOURCE_IP = "127.0.0.2";
 
-    private static final String BALANCER_SOURCE_HEX = "0200007F";
+    private static final String BALANCER_SOURCE_IP_HEX = "0200007F";
     private static final String TCP_ESTABLISHED = "01";
 
     /** One successful operation of a client: the body that it sent or received, and when. */
-    private record Progress(String body, long nanos) {}
+    private record Progress(String body, long timestampNanos) {}
 
     /** The progress of the clients in this process, by the client's name. */
     private final Map<String, Queue<Progress>> progress = new ConcurrentHashMap<>();
@@ -81,20 +81,20 @@ class LoadBalancerIT {
     void stop() throws Exception {
         senders.shutdownNow();
         receivers.shutdownNow();
-        closeRunning();
+        closeResources();
     }
 
-    private void closeRunning() throws Exception {
+    private void closeResources() throws Exception {
         if (!closeables.isEmpty()) {
             try {
                 closeables.pop().close();
             } finally {
-                closeRunning();
+                closeResources();
             }
         }
     }
 
-    private <T extends AutoCloseable> T started(T resource) {
+    private <T extends AutoCloseable> T registerForCleanup(T resource) {
         closeables.push(resource);
         return resource;
     }
@@ -111,16 +111,16 @@ class LoadBalancerIT {
 
     private void killLeaders(String algorithm, AddressKeys keys) throws Exception {
         HaProxy.requireExecutable();
-        int port = started(PortBlockReservation.take(1)).ports().namesrv();
+        int port = registerForCleanup(PortBlockReservation.take(1)).ports().namesrv();
         String address = "127.0.0.1:" + port;
         ElectionTiming timing = ElectionTiming.DEFAULT;
         Map<String, String> environment = Map.of(
                 "ARGOSY_LOG_FORMAT", "json",
                 "ARGOSY_RAFT_ELECTION_MIN", timing.electionMin().toMillis() + "ms",
                 "ARGOSY_RAFT_ELECTION_MAX", timing.electionMax().toMillis() + "ms");
-        TestCluster cluster = started(
+        TestCluster cluster = registerForCleanup(
                 TestCluster.start("load-balancer", 3, environment, unstarted -> configure(unstarted, address, keys)));
-        started(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, directory));
+        registerForCleanup(HaProxy.start(documentedConfiguration(cluster, address, algorithm), port, directory));
         Path secret = Files.writeString(directory.resolve("user.secret"), "the-secret-of-root");
         cluster.runCli("user", "create", "root", "--superuser", "--secret-from", secret.toString());
         cluster.runCli("topic", "create", TOPIC, "--queues", Integer.toString(QUEUES));
@@ -151,7 +151,7 @@ class LoadBalancerIT {
         awaitProgressAfter(endNanos, remoting);
 
         Map<String, Duration> pauses = new TreeMap<>();
-        timelines(remoting)
+        progressEventsByTimeline(remoting)
                 .forEach((name, events) -> pauses.merge(
                         clientOf(name), longestPause(events, beginNanos), (a, b) -> a.compareTo(b) > 0 ? a : b));
         System.out.println("longest pauses in " + KILLS + " leader kills with "
@@ -208,11 +208,11 @@ class LoadBalancerIT {
 
     private static String documentedConfiguration(TestCluster cluster, String address, String algorithm)
             throws IOException {
-        String page = Files.readString(TestCluster.home("docs/operate/load-balancer.md"));
+        String page = Files.readString(TestCluster.homePath("docs/operate/load-balancer.md"));
         int begin = page.indexOf('\n', page.indexOf("```properties")) + 1;
         String text = page.substring(begin, page.indexOf("```", begin))
                 .stripIndent()
-                .replace("bind :10911", "bind " + address + "\n    source " + BALANCER_SOURCE)
+                .replace("bind :10911", "bind " + address + "\n    source " + BALANCER_SOURCE_IP)
                 .replace("balance leastconn", algorithm);
         for (int id = 1; id <= 3; id++) {
             text = text.replace(
@@ -232,7 +232,7 @@ class LoadBalancerIT {
                 String[] columns = row.strip().split("\\s+", -1);
                 if (columns[3].equals(TCP_ESTABLISHED) && columns[1].endsWith(port)) {
                     int colon = columns[2].indexOf(':');
-                    sources.add(columns[2].substring(colon - BALANCER_SOURCE_HEX.length(), colon));
+                    sources.add(columns[2].substring(colon - BALANCER_SOURCE_IP_HEX.length(), colon));
                 }
             }
         }
@@ -245,7 +245,7 @@ class LoadBalancerIT {
         int most = 0;
         for (int id = 1; id <= 3; id++) {
             List<String> sources = connectionSources(cluster, id);
-            assertThat(sources).allMatch(BALANCER_SOURCE_HEX::equals);
+            assertThat(sources).allMatch(BALANCER_SOURCE_IP_HEX::equals);
             if (sources.size() > most) {
                 busiest = id;
                 most = sources.size();
@@ -258,11 +258,11 @@ class LoadBalancerIT {
     // ---- clients ----
 
     private void startArgosyClients(String address, String secret) {
-        ArgosyClient client = started(TestCluster.client(address)
+        ArgosyClient client = registerForCleanup(TestCluster.client(address)
                 .requestTimeout(TestCluster.DEFAULT_REQUEST_TIMEOUT)
                 .accessKey("root", secret)
                 .build());
-        var producer = started(client.producer().build());
+        var producer = registerForCleanup(client.producer().build());
         AtomicLong number = new AtomicLong();
         repeat(senders, "Argosy producer", () -> {
             String body = "argosy-" + number.incrementAndGet();
@@ -273,7 +273,8 @@ class LoadBalancerIT {
                 senders,
                 "ArgosyAdmin",
                 () -> List.of(client.admin().describeTopic(TOPIC).orElseThrow().name()));
-        PullConsumer pull = started(client.pullConsumer("argosy-pull").build());
+        PullConsumer pull =
+                registerForCleanup(client.pullConsumer("argosy-pull").build());
         pull.subscribe(TOPIC);
         repeat(
                 receivers,
@@ -281,8 +282,8 @@ class LoadBalancerIT {
                 () -> pull.poll(Duration.ofMillis(200)).stream()
                         .map(message -> new String(message.body(), UTF_8))
                         .toList());
-        Queue<Progress> pushed = timeline("Argosy push consumer");
-        started(client.pushConsumer("argosy-push")
+        Queue<Progress> pushed = progressEventsOf("Argosy push consumer");
+        registerForCleanup(client.pushConsumer("argosy-push")
                 .subscribe(TOPIC)
                 .listener(message -> {
                     pushed.add(new Progress(new String(message.body(), UTF_8), System.nanoTime()));
@@ -293,14 +294,14 @@ class LoadBalancerIT {
 
     private void startGrpcClients(String address) throws Exception {
         RocketMqClientFactory clients = TestCluster.grpcClientWithDefaultTimeout(address);
-        var producer = started(clients.producer(TOPIC));
+        var producer = registerForCleanup(clients.producer(TOPIC));
         AtomicLong number = new AtomicLong();
         repeat(senders, "gRPC producer", () -> {
             String body = "grpc-" + number.incrementAndGet();
             producer.send(RocketMqClientFactory.message(TOPIC, body));
             return List.of(body);
         });
-        var simple = started(clients.simpleConsumer("grpc-simple", TOPIC, Duration.ofSeconds(5)));
+        var simple = registerForCleanup(clients.simpleConsumer("grpc-simple", TOPIC, Duration.ofSeconds(5)));
         repeat(receivers, "gRPC simple consumer", () -> {
             List<String> bodies = new ArrayList<>();
             for (MessageView message : simple.receive(32, Duration.ofSeconds(10))) {
@@ -309,8 +310,8 @@ class LoadBalancerIT {
             }
             return bodies;
         });
-        Queue<Progress> pushed = timeline("gRPC push consumer");
-        started(clients.pushConsumer("grpc-push", TOPIC, message -> {
+        Queue<Progress> pushed = progressEventsOf("gRPC push consumer");
+        registerForCleanup(clients.pushConsumer("grpc-push", TOPIC, message -> {
             pushed.add(new Progress(bodyOf(message), System.nanoTime()));
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         }));
@@ -325,9 +326,9 @@ class LoadBalancerIT {
      */
     private RemotingClients startRemotingClients(String address) {
         RemotingClientProcess version4 =
-                started(RemotingClientProcess.start("4.9.8", address, "timeout=3000", "pause=50"));
+                registerForCleanup(RemotingClientProcess.start("4.9.8", address, "timeout=3000", "pause=50"));
         RemotingClientProcess version5 =
-                started(RemotingClientProcess.start("5.3.3", address, "timeout=3000", "pause=50"));
+                registerForCleanup(RemotingClientProcess.start("5.3.3", address, "timeout=3000", "pause=50"));
         version5.request("consuming", "consume", "push", TOPIC);
         version5.request("consuming", "lite", "lite-pull", TOPIC);
         version4.request("loading", "load", "ordered", "producer", TOPIC);
@@ -335,7 +336,7 @@ class LoadBalancerIT {
         return new RemotingClients(version4, version5);
     }
 
-    private Queue<Progress> timeline(String client) {
+    private Queue<Progress> progressEventsOf(String client) {
         return progress.computeIfAbsent(client, first -> new ConcurrentLinkedQueue<>());
     }
 
@@ -344,7 +345,7 @@ class LoadBalancerIT {
      * operation is no progress, so it lengthens the client's pause.
      */
     private void repeat(ScheduledExecutorService threads, String client, Callable<List<String>> operation) {
-        Queue<Progress> timeline = timeline(client);
+        Queue<Progress> timeline = progressEventsOf(client);
         Runnable once = () -> {
             try {
                 operation.call().forEach(body -> timeline.add(new Progress(body, System.nanoTime())));
@@ -358,13 +359,13 @@ class LoadBalancerIT {
     // ---- measurement ----
 
     /** Returns each client's progress. A remoting consumer has one timeline per queue, because its queues pause separately. */
-    private Map<String, List<Progress>> timelines(RemotingClients remoting) {
+    private Map<String, List<Progress>> progressEventsByTimeline(RemotingClients remoting) {
         Map<String, List<Progress>> all = new TreeMap<>();
         progress.forEach((client, events) -> all.put(client, List.copyOf(events)));
-        all.put("remoting 4.9.8 producer", progressOf(remoting.version4.lines("acked", TOPIC)));
-        all.put("remoting 5.3.3 producer", progressOf(remoting.version5.lines("acked", TOPIC)));
+        all.put("remoting 4.9.8 producer", progressOf(remoting.version4.linesStartingWith("acked", TOPIC)));
+        all.put("remoting 5.3.3 producer", progressOf(remoting.version5.linesStartingWith("acked", TOPIC)));
         for (String group : List.of("push", "lite-pull")) {
-            List<Line> received = remoting.version5.lines("got", group);
+            List<Line> received = remoting.version5.linesStartingWith("got", group);
             for (int queue = 0; queue < QUEUES; queue++) {
                 String id = Integer.toString(queue);
                 all.put(
@@ -383,17 +384,17 @@ class LoadBalancerIT {
 
     private static List<Progress> progressOf(List<Line> lines) {
         return lines.stream()
-                .map(line -> new Progress(line.field(2), line.nanos()))
+                .map(line -> new Progress(line.field(2), line.receivedNanos()))
                 .toList();
     }
 
     /** Waits until every client has made progress a few times, which shows that it has recovered. */
     private void awaitProgressAfter(long nanos, RemotingClients remoting) {
         await().pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
-            Map<String, List<Progress>> stalled = timelines(remoting);
+            Map<String, List<Progress>> stalled = progressEventsByTimeline(remoting);
             stalled.values()
                     .removeIf(events -> events.stream()
-                                    .filter(event -> event.nanos - nanos > 0)
+                                    .filter(event -> event.timestampNanos - nanos > 0)
                                     .count()
                             >= 10);
             assertThat(stalled.keySet())
@@ -406,7 +407,7 @@ class LoadBalancerIT {
         long longest = 0;
         long previous = 0;
         for (long nanos : events.stream()
-                .mapToLong(event -> event.nanos - beginNanos)
+                .mapToLong(event -> event.timestampNanos - beginNanos)
                 .sorted()
                 .toArray()) {
             longest = Math.max(longest, nanos - previous);
@@ -434,7 +435,7 @@ class LoadBalancerIT {
 
     private Map<String, Set<String>> bodies(RemotingClients remoting) {
         Map<String, Set<String>> bodies = new TreeMap<>();
-        timelines(remoting)
+        progressEventsByTimeline(remoting)
                 .forEach((name, events) ->
                         events.forEach(event -> bodies.computeIfAbsent(clientOf(name), first -> new HashSet<>())
                                 .add(event.body)));
@@ -444,7 +445,7 @@ class LoadBalancerIT {
     private static void assertLogsAreJson(TestCluster cluster) throws IOException {
         ObjectMapper json = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         for (int id = 1; id <= 3; id++) {
-            String log = cluster.log(id);
+            String log = cluster.readLog(id);
             assertThat(log).isNotEmpty();
             // The last line may still be incomplete.
             for (String line : log.substring(0, log.lastIndexOf('\n')).lines().toList()) {

@@ -19,7 +19,7 @@ class LongRunPartsTest {
     private static final Path ROOT = Path.of("..");
 
     @Test
-    void everyTestClassIsInExactlyOnePart() throws Exception {
+    void everyTestClassIsInExactlyOneCiShard() throws Exception {
         List<String> assigned = new ArrayList<>();
         for (String part : runScript("verify.sh --list-parts").lines().toList()) {
             runScript("verify.sh --list-parts --part " + part).lines().forEach(assigned::add);

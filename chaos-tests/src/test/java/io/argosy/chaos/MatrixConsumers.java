@@ -70,21 +70,21 @@ final class MatrixConsumers implements AutoCloseable {
     }
 
     /** Returns the bodies that consumers of the group have received, with duplicates. */
-    List<String> received(String group) {
-        List<String> bodies = new ArrayList<>(bodies(group));
+    List<String> receivedBodies(String group) {
+        List<String> bodies = new ArrayList<>(bodyCollectorOf(group));
         RemotingClientProcess remoting = processes.get("consumers");
         if (remoting != null) {
-            bodies.addAll(remoting.bodies(group));
+            bodies.addAll(remoting.receivedBodies(group));
         }
         return bodies;
     }
 
-    private List<String> bodies(String group) {
+    private List<String> bodyCollectorOf(String group) {
         return bodiesByGroup.computeIfAbsent(group, first -> new CopyOnWriteArrayList<>());
     }
 
     AutoCloseable start(Kind kind, String group, String topic) throws ClientException {
-        List<String> bodies = bodies(group);
+        List<String> bodies = bodyCollectorOf(group);
         return switch (kind) {
             case ARGOSY_PUSH ->
                 client.pushConsumer(group)
@@ -95,15 +95,15 @@ final class MatrixConsumers implements AutoCloseable {
                             return ConsumeResult.SUCCESS;
                         })
                         .build();
-            case ARGOSY_PULL -> startPull(group, topic, bodies);
+            case ARGOSY_PULL -> startPullConsumer(group, topic, bodies);
             case GRPC_PUSH ->
                 TestCluster.grpcClient(cluster.endpoints(), false).pushConsumer(group, topic, message -> {
                     bodies.add(bodyOf(message));
                     return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
                 });
-            case GRPC_SIMPLE -> startSimple(group, topic, bodies);
+            case GRPC_SIMPLE -> startSimpleConsumer(group, topic, bodies);
             case REMOTING_PUSH, ORDERLY, BROADCAST, LITE_PULL -> {
-                RemotingClientProcess remoting = process("consumers", remotingVersion);
+                RemotingClientProcess remoting = remotingProcessOf("consumers", remotingVersion);
                 assertThat(request(remoting, List.of(kind.name(), group, topic)))
                         .isEmpty();
                 yield () ->
@@ -113,7 +113,7 @@ final class MatrixConsumers implements AutoCloseable {
     }
 
     /** A message counts as received once its offset is committed. */
-    private AutoCloseable startPull(String group, String topic, List<String> bodies) {
+    private AutoCloseable startPullConsumer(String group, String topic, List<String> bodies) {
         PullConsumer consumer = client.pullConsumer(group).build();
         consumer.subscribe(topic);
         return pollUntilClosed(consumer, () -> {
@@ -125,7 +125,7 @@ final class MatrixConsumers implements AutoCloseable {
         });
     }
 
-    private AutoCloseable startSimple(String group, String topic, List<String> bodies) throws ClientException {
+    private AutoCloseable startSimpleConsumer(String group, String topic, List<String> bodies) throws ClientException {
         SimpleConsumer consumer =
                 TestCluster.grpcClient(cluster.endpoints(), false).simpleConsumer(group, topic, Duration.ofSeconds(1));
         return pollUntilClosed(consumer, () -> {
@@ -160,11 +160,11 @@ final class MatrixConsumers implements AutoCloseable {
     /** Returns what the tool printed. */
     String mqadmin(String line) {
         return request(
-                process("tools", TOOLS_VERSION),
+                remotingProcessOf("tools", TOOLS_VERSION),
                 List.of(("mqadmin " + line + " -n " + cluster.replicaAddress(1)).split(" ")));
     }
 
-    private RemotingClientProcess process(String role, String version) {
+    private RemotingClientProcess remotingProcessOf(String role, String version) {
         return processes.computeIfAbsent(
                 role,
                 first -> RemotingClientProcess.startProgram(
@@ -183,7 +183,7 @@ final class MatrixConsumers implements AutoCloseable {
         }
         return await().atMost(TIMEOUT)
                 .dontCatchUncaughtExceptions()
-                .until(() -> process.lines("done", id), lines -> !lines.isEmpty())
+                .until(() -> process.linesStartingWith("done", id), lines -> !lines.isEmpty())
                 .get(0)
                 .field(2);
     }

@@ -45,14 +45,14 @@ class MembershipIT {
         int wiped = cluster.awaitLeader() % 3 + 1;
         int founder = wiped % 3 + 1;
         int lastFounder = founder % 3 + 1;
-        String old = newestId("filling");
+        String old = newestMessageId("filling");
         List<String> acknowledged;
         try (SteadyLoad load = new SteadyLoad(cluster, TOPIC)) {
             cluster.kill(wiped);
             cluster.wipe(wiped);
             cluster.restartWithoutWaiting(wiped);
             load.awaitProgress();
-            assertThat(cluster.log(wiped)).contains("store is empty and belongs to no group");
+            assertThat(cluster.readLog(wiped)).contains("store is empty and belongs to no group");
             assertRejected(
                     "if its disk is new or was wiped it needs a new id",
                     "add",
@@ -62,7 +62,7 @@ class MembershipIT {
 
             // The new replica finishes backfilling before it becomes a voter, so it can lead at once.
             cluster.replace(wiped, 4);
-            assertThat(cluster.log(4)).contains("a snapshot is installed");
+            assertThat(cluster.readLog(4)).contains("a snapshot is installed");
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", "4");
             assertThat(cluster.leader()).hasValue(4);
             load.awaitProgress();
@@ -90,12 +90,13 @@ class MembershipIT {
         ScriptResult founderAgain = cluster.scriptResult("restart", Integer.toString(lastFounder));
         assertThat(founderAgain.exitCode()).isNotZero();
         assertThat(founderAgain.output()).contains("takes the number of a replica");
-        startAgainWithOneThatWasRemovedByHand(founder);
+        restartWithManuallyRemovedReplica(founder);
         cluster.stop();
-        assertThat(ReplicaLogComparer.compare(cluster, List.of(4, 5, 6), 0)).startsWith(ReplicaLogComparer.EQUAL_LOGS);
+        assertThat(ReplicaLogComparer.compare(cluster, List.of(4, 5, 6), 0))
+                .startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
     }
 
-    private String newestId(String topic) {
+    private String newestMessageId(String topic) {
         return cluster.runCli("message", "list", topic, "--limit", "1", "-o", "jsonl")
                 .replaceFirst("(?s).*\"messageId\":\"([0-9A-F]+)\".*", "$1");
     }
@@ -104,13 +105,13 @@ class MembershipIT {
     private void removeTheLeader(int leader) {
         cluster.runCli("raft", "remove", "--timeout", "60s", "--replica", Integer.toString(leader));
         assertRejected("ids cannot be reused", "add", leader, "--peer", cluster.peerAddress(leader));
-        await().until(() -> cluster.log(leader).contains("no longer registered with name server"));
+        await().until(() -> cluster.readLog(leader).contains("no longer registered with name server"));
         await().until(() ->
                 !cluster.cliOutput("cluster", "status", "--timeout", "60s").contains("g1/" + leader));
     }
 
     /** The script was not told of the removal: it starts that replica too, which is never ready. */
-    private void startAgainWithOneThatWasRemovedByHand(int removed) {
+    private void restartWithManuallyRemovedReplica(int removed) {
         cluster.stop();
         String number = Integer.toString(removed);
         ScriptResult unknown = cluster.scriptResult("remove", number);
@@ -153,7 +154,7 @@ class MembershipIT {
                 Producer producer = client.producer().build()) {
             // Only the leader logs the trim, and the leader may change.
             while (IntStream.rangeClosed(1, 3)
-                    .noneMatch(replica -> cluster.log(replica).contains("trimmed the log"))) {
+                    .noneMatch(replica -> cluster.readLog(replica).contains("trimmed the log"))) {
                 List<CompletableFuture<?>> sends = new ArrayList<>();
                 for (int i = 0; i < 200; i++) {
                     sends.add(producer.sendAsync(Message.of("filling", body)));

@@ -20,7 +20,7 @@ final class NodeClient {
 
     private final NodeJsScriptRunner scripts;
     private final Path directory;
-    private final List<Process> started = new ArrayList<>();
+    private final List<Process> startedProcesses = new ArrayList<>();
     private Map<String, String> environment = Map.of();
 
     private NodeClient(NodeJsScriptRunner scripts, Path directory) {
@@ -35,10 +35,10 @@ final class NodeClient {
 
     /** Skips the test, visibly, where Node.js is not there. */
     static NodeClient find(String name) throws Exception {
-        Optional<NodeJsScriptRunner> scripts = NodeJsScriptRunner.findInstalled(TestCluster.home());
+        Optional<NodeJsScriptRunner> scripts = NodeJsScriptRunner.findInstalled(TestCluster.homePath());
         Assumptions.assumeTrue(
                 scripts.isPresent(), "SKIPPED: needs Node.js and its RocketMQ client; run scripts/setup-tests.sh");
-        Path directory = TestCluster.work(name);
+        Path directory = TestCluster.workPath(name);
         RunDirectoryCleaner.delete(directory);
         Files.createDirectories(directory);
         return new NodeClient(scripts.orElseThrow(), directory);
@@ -71,21 +71,21 @@ final class NodeClient {
                 .redirectError(ProcessBuilder.Redirect.appendTo(
                         directory.resolve(log + ".err").toFile()))
                 .start();
-        started.add(process);
+        startedProcesses.add(process);
         return process;
     }
 
     /** Ends what {@link #start} has started. */
     void stop() throws IOException, InterruptedException {
-        for (Process process : started) {
+        for (Process process : startedProcesses) {
             process.getOutputStream().close();
         }
-        for (Process process : started) {
+        for (Process process : startedProcesses) {
             if (!process.waitFor(10, TimeUnit.SECONDS)) {
                 process.destroyForcibly().waitFor();
             }
         }
-        started.clear();
+        startedProcesses.clear();
     }
 
     /** What was printed to a file of {@link #start}, by lines. */

@@ -57,27 +57,27 @@ final class OperatorMatrix implements AutoCloseable {
     }
 
     private final TestCluster cluster;
-    private final String prefix;
+    private final String namePrefix;
     private final ArgosyClient client;
     private final ArgosyAdmin admin;
     private final Producer producer;
     private final MatrixConsumers consumers;
 
-    /** @param prefix of the user, topics and consumer groups that the matrix creates */
-    OperatorMatrix(TestCluster cluster, String prefix, String remotingVersion) throws IOException {
+    /** @param namePrefix of the user, topics and consumer groups that the matrix creates */
+    OperatorMatrix(TestCluster cluster, String namePrefix, String remotingVersion) throws IOException {
         this.cluster = cluster;
-        this.prefix = prefix;
-        String secret = cluster.createUser(prefix, "--superuser");
+        this.namePrefix = namePrefix;
+        String secret = cluster.createUser(namePrefix, "--superuser");
         client = TestCluster.client(cluster.endpoints())
-                .accessKey(prefix, secret)
+                .accessKey(namePrefix, secret)
                 .build();
         admin = client.admin().withTimeout(MatrixConsumers.TIMEOUT);
         producer = client.producer().build();
-        consumers = new MatrixConsumers(cluster, client, remotingVersion, prefix, secret);
+        consumers = new MatrixConsumers(cluster, client, remotingVersion, namePrefix, secret);
     }
 
     /** Returns a part of the error message, or empty if the command must take effect. */
-    private static Optional<String> rejection(Command command, Kind kind, boolean running) {
+    private static Optional<String> expectedRejectionText(Command command, Kind kind, boolean running) {
         boolean pulls = kind == Kind.ARGOSY_PULL || kind == Kind.LITE_PULL;
         boolean broadcasts = kind == Kind.BROADCAST;
         String alternative = switch (command) {
@@ -95,7 +95,7 @@ final class OperatorMatrix implements AutoCloseable {
     }
 
     /** Runs each command against each kind, running and stopped, and returns a description of each failed cell. */
-    List<String> failures(Set<Command> commands, Set<Kind> kinds) throws InterruptedException {
+    List<String> runAndCollectFailures(Set<Command> commands, Set<Kind> kinds) throws InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_CELLS);
         try {
             Map<String, Future<?>> cells = new LinkedHashMap<>();
@@ -148,26 +148,26 @@ final class OperatorMatrix implements AutoCloseable {
 
         private final Command command;
         private final Kind kind;
-        private final boolean running;
+        private final boolean consumerRunning;
 
         /** Of the topic and of the consumer group. */
         private final String name;
 
         /** Of a second topic or consumer group. */
-        private final String otherName;
+        private final String secondTopicOrGroupName;
 
-        private final List<AutoCloseable> started = new ArrayList<>();
+        private final List<AutoCloseable> startedResources = new ArrayList<>();
 
         /** How often the consumer had received "a" before the command. */
         private int initialReceiveCount;
 
-        Cell(Command command, Kind kind, boolean running) {
+        Cell(Command command, Kind kind, boolean consumerRunning) {
             this.command = command;
             this.kind = kind;
-            this.running = running;
-            name = String.join("-", prefix, command.name(), kind.name(), running ? "running" : "stopped")
+            this.consumerRunning = consumerRunning;
+            name = String.join("-", namePrefix, command.name(), kind.name(), consumerRunning ? "running" : "stopped")
                     .toLowerCase(Locale.ROOT);
-            otherName = name + "-other";
+            secondTopicOrGroupName = name + "-other";
         }
 
         void run() throws Exception {
@@ -178,10 +178,13 @@ final class OperatorMatrix implements AutoCloseable {
             switch (command) {
                 case SEEK -> expectReplay(runCli("group seek " + name + " " + name + " --to-earliest"));
                 case MQADMIN_SEEK -> expectReplay(mqadmin(resetOffset));
-                case PAUSE -> pause(runCli("group pause " + name + " --for 1h"), () -> runCli("group resume " + name));
-                case MQADMIN_PAUSE -> pause(mqadmin(updateGroup + false), () -> mqadmin(updateGroup + true));
+                case PAUSE ->
+                    verifyPauseAndResume(
+                            runCli("group pause " + name + " --for 1h"), () -> runCli("group resume " + name));
+                case MQADMIN_PAUSE ->
+                    verifyPauseAndResume(mqadmin(updateGroup + false), () -> mqadmin(updateGroup + true));
                 case DLQ_MOVE -> moveToDeadLetterQueue();
-                case REDRIVE_TO_ALL_GROUPS -> expectReplay(runCli("dlq redrive " + otherName));
+                case REDRIVE_TO_ALL_GROUPS -> expectReplay(runCli("dlq redrive " + secondTopicOrGroupName));
                 case REDRIVE_TO_THIS_GROUP -> expectReplay(runCli("dlq redrive " + name + " --only-this-group"));
                 case REDRIVE_TO_ANOTHER_GROUP -> redriveToAnotherGroup();
                 case FROM_LATEST -> startFromLatest();
@@ -207,8 +210,8 @@ final class OperatorMatrix implements AutoCloseable {
             if (command == Command.REDRIVE_TO_THIS_GROUP) {
                 deadLetterFirstMessage(name);
             } else if (command == Command.REDRIVE_TO_ALL_GROUPS || command == Command.REDRIVE_TO_ANOTHER_GROUP) {
-                admin.createGroup(otherName, new GroupOptions());
-                deadLetterFirstMessage(otherName);
+                admin.createGroup(secondTopicOrGroupName, new GroupOptions());
+                deadLetterFirstMessage(secondTopicOrGroupName);
             }
             start(name, name);
             awaitReceived(name, "b");
@@ -218,7 +221,7 @@ final class OperatorMatrix implements AutoCloseable {
                         () -> assertThat(group().queues())
                                 .anyMatch(queue -> queue.queue().topic().equals(name) && queue.offset() == 2));
             }
-            if (running) {
+            if (consumerRunning) {
                 eventually("connect", () -> assertThat(group().consumers()).isNotEmpty());
             } else {
                 stop();
@@ -241,13 +244,13 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         /** A consumer of the same kind in another group shows that the message could have been delivered. */
-        private void pause(ScriptResult result, Step resume) throws Exception {
+        private void verifyPauseAndResume(ScriptResult result, Step resume) throws Exception {
             assertSucceeded(result);
             send(name, "held");
             restartIfStopped();
-            start(otherName, name);
-            awaitReceived(otherName, "held");
-            assertThat(consumers.received(name)).doesNotContain("held");
+            start(secondTopicOrGroupName, name);
+            awaitReceived(secondTopicOrGroupName, "held");
+            assertThat(consumers.receivedBodies(name)).doesNotContain("held");
             assertSucceeded(resume.run());
             awaitReceived(name, "held");
         }
@@ -258,32 +261,32 @@ final class OperatorMatrix implements AutoCloseable {
             if (isAccepted(runCli("dlq move " + name + " " + name + " 0 2"))) {
                 admin.alterGroup(name, new GroupOptions().resume());
                 restartIfStopped();
-                awaitMarker(name);
-                assertThat(consumers.received(name)).doesNotContain("poison");
+                awaitMarkerMessage(name);
+                assertThat(consumers.receivedBodies(name)).doesNotContain("poison");
             }
         }
 
         private void redriveToAnotherGroup() throws Exception {
-            assertThat(assertSucceeded(runCli("dlq redrive " + otherName + " --only-this-group")))
+            assertThat(assertSucceeded(runCli("dlq redrive " + secondTopicOrGroupName + " --only-this-group")))
                     .contains("redrove 1 ");
             restartIfStopped();
-            awaitMarker(name);
+            awaitMarkerMessage(name);
             assertThat(timesReceived("a")).isEqualTo(initialReceiveCount);
         }
 
         /** The setting applies to the next topic that the group reads. */
         private void startFromLatest() throws Exception {
-            admin.createTopic(otherName, new TopicOptions().queues(1));
-            send(otherName, "old");
+            admin.createTopic(secondTopicOrGroupName, new TopicOptions().queues(1));
+            send(secondTopicOrGroupName, "old");
             if (isAccepted(runCli("group alter " + name + " --from latest"))) {
                 stop();
-                start(name, otherName);
+                start(name, secondTopicOrGroupName);
                 eventually(
                         "start",
                         () -> assertThat(group().queues())
-                                .anyMatch(queue -> queue.queue().topic().equals(otherName)));
-                awaitMarker(otherName);
-                assertThat(consumers.received(name)).doesNotContain("old");
+                                .anyMatch(queue -> queue.queue().topic().equals(secondTopicOrGroupName)));
+                awaitMarkerMessage(secondTopicOrGroupName);
+                assertThat(consumers.receivedBodies(name)).doesNotContain("old");
             }
         }
 
@@ -296,7 +299,9 @@ final class OperatorMatrix implements AutoCloseable {
             sendWithNewRoute(0, bodies);
             admin.alterGroup(name, new GroupOptions().resume());
             restartIfStopped();
-            eventually("new topic", () -> assertThat(consumers.received(name)).containsAll(bodies));
+            eventually(
+                    "new topic",
+                    () -> assertThat(consumers.receivedBodies(name)).containsAll(bodies));
         }
 
         private void addQueue(ScriptResult result) throws Exception {
@@ -333,7 +338,7 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         private boolean isAccepted(ScriptResult result) {
-            Optional<String> alternative = rejection(command, kind, running);
+            Optional<String> alternative = expectedRejectionText(command, kind, consumerRunning);
             if (alternative.isEmpty()) {
                 assertSucceeded(result);
             } else {
@@ -364,25 +369,25 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         /** Returns once the consumer has passed all earlier messages of the topic. */
-        private void awaitMarker(String topic) {
+        private void awaitMarkerMessage(String topic) {
             send(topic, "marker");
             awaitReceived(name, "marker");
         }
 
         private void awaitReceived(String group, String body) {
-            eventually(body, () -> assertThat(consumers.received(group)).contains(body));
+            eventually(body, () -> assertThat(consumers.receivedBodies(group)).contains(body));
         }
 
         private int timesReceived(String body) {
-            return Collections.frequency(consumers.received(name), body);
+            return Collections.frequency(consumers.receivedBodies(name), body);
         }
 
         private void start(String group, String topic) throws Exception {
-            started.add(consumers.start(kind, group, topic));
+            startedResources.add(consumers.start(kind, group, topic));
         }
 
         private void restartIfStopped() throws Exception {
-            if (!running) {
+            if (!consumerRunning) {
                 start(name, name);
             }
         }
@@ -394,8 +399,8 @@ final class OperatorMatrix implements AutoCloseable {
 
         @Override
         public void close() throws Exception {
-            while (!started.isEmpty()) {
-                started.remove(0).close();
+            while (!startedResources.isEmpty()) {
+                startedResources.remove(0).close();
             }
         }
     }

@@ -28,7 +28,7 @@ class OperatorMatrixIT {
     @Test
     void everyCommandTakesEffectOrIsRejected() throws Exception {
         try (OperatorMatrix matrix = new OperatorMatrix(cluster, "all", "4.9.8")) {
-            assertThat(matrix.failures(EnumSet.allOf(Command.class), EnumSet.allOf(Kind.class)))
+            assertThat(matrix.runAndCollectFailures(EnumSet.allOf(Command.class), EnumSet.allOf(Kind.class)))
                     .isEmpty();
         }
     }
@@ -37,7 +37,8 @@ class OperatorMatrixIT {
     @Test
     void everyCommandTakesEffectOnRemotingClientsOfVersion5OrIsRejected() throws Exception {
         try (OperatorMatrix matrix = new OperatorMatrix(cluster, "v5", "5.3.3")) {
-            assertThat(matrix.failures(EnumSet.allOf(Command.class), EnumSet.range(Kind.REMOTING_PUSH, Kind.LITE_PULL)))
+            assertThat(matrix.runAndCollectFailures(
+                            EnumSet.allOf(Command.class), EnumSet.range(Kind.REMOTING_PUSH, Kind.LITE_PULL)))
                     .isEmpty();
         }
     }

@@ -17,7 +17,8 @@ class OperatorMatrixQuickIT {
         try (OperatorMatrix matrix = new OperatorMatrix(cluster, "matrix", "4.9.8")) {
             var commands = EnumSet.of(
                     Command.SEEK, Command.PAUSE, Command.DLQ_MOVE, Command.FROM_LATEST, Command.RECREATE_TOPIC);
-            assertThat(matrix.failures(commands, EnumSet.of(Kind.ARGOSY_PULL))).isEmpty();
+            assertThat(matrix.runAndCollectFailures(commands, EnumSet.of(Kind.ARGOSY_PULL)))
+                    .isEmpty();
         }
     }
 }

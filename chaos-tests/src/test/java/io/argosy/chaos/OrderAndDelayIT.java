@@ -48,10 +48,10 @@ class OrderAndDelayIT {
     private static final int GROUPS = Integer.getInteger("argosy.order.groups", 80);
     private static final int CONSUMERS = Integer.getInteger("argosy.order.consumers", 4);
     private static final int KILLS = Integer.getInteger("argosy.order.kills", 1);
-    private static final int MESSAGES_OF_A_GROUP = 8;
+    private static final int MESSAGES_PER_GROUP = 8;
     private static final int PRODUCERS = 4;
     private static final int DELAYED_MESSAGES = Integer.getInteger("argosy.delayed", 150);
-    private static final int SENT_AT_ONCE = 500;
+    private static final int CONCURRENT_SENDS = 500;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     @AutoClose
@@ -69,7 +69,7 @@ class OrderAndDelayIT {
     private final class OrderChecker {
 
         private final String name;
-        private final Map<String, Integer> lastStepByGroup = new ConcurrentHashMap<>();
+        private final Map<String, Integer> lastSequenceByGroup = new ConcurrentHashMap<>();
         private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
         OrderChecker(String name) {
@@ -83,17 +83,17 @@ class OrderAndDelayIT {
             if (!inFlight.add(group)) {
                 problems.add(name + ": two work on " + group + " at once");
             }
-            int before = lastStepByGroup.getOrDefault(group, 0);
+            int before = lastSequenceByGroup.getOrDefault(group, 0);
             if (number > before + 1) {
                 problems.add(name + ": " + group + " has " + number + " after " + before);
             }
-            lastStepByGroup.put(group, Math.max(before, number));
+            lastSequenceByGroup.put(group, Math.max(before, number));
             inFlight.remove(group);
         }
 
         boolean isComplete() {
-            return lastStepByGroup.size() == GROUPS
-                    && lastStepByGroup.values().stream().allMatch(last -> last == MESSAGES_OF_A_GROUP);
+            return lastSequenceByGroup.size() == GROUPS
+                    && lastSequenceByGroup.values().stream().allMatch(last -> last == MESSAGES_PER_GROUP);
         }
     }
 
@@ -124,7 +124,7 @@ class OrderAndDelayIT {
             }
             for (int round = 1; round <= KILLS; round++) {
                 int least = GROUPS * round / (KILLS + 1);
-                await().atMost(TIMEOUT).until(() -> simple.lastStepByGroup.size() >= least);
+                await().atMost(TIMEOUT).until(() -> simple.lastSequenceByGroup.size() >= least);
                 cluster.killAndRestartLeader();
             }
             for (Future<?> producer : producers) {
@@ -165,9 +165,9 @@ class OrderAndDelayIT {
             // All must be sent before the first is due.
             Instant begin = Instant.now().plusSeconds(5 + DELAYED_MESSAGES / 1000);
             int spreadMillis = 10_000 + DELAYED_MESSAGES / 2;
-            for (int first = 0; first < DELAYED_MESSAGES; first += SENT_AT_ONCE) {
+            for (int first = 0; first < DELAYED_MESSAGES; first += CONCURRENT_SENDS) {
                 Map<String, CompletableFuture<SendReceipt>> sends = new HashMap<>();
-                for (int i = first; i < Math.min(DELAYED_MESSAGES, first + SENT_AT_ONCE); i++) {
+                for (int i = first; i < Math.min(DELAYED_MESSAGES, first + CONCURRENT_SENDS); i++) {
                     String body = "remind-" + i;
                     due.put(body, begin.plusMillis(random.nextInt(spreadMillis)));
                     sends.put(
@@ -234,7 +234,7 @@ class OrderAndDelayIT {
                     received.add(bodyOf(view));
                     consumer.ack(view);
                 }
-                return received.size() >= expected.size() && cluster.openTransactions() == 0;
+                return received.size() >= expected.size() && cluster.openTransactionCount() == 0;
             });
         }
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
@@ -242,7 +242,7 @@ class OrderAndDelayIT {
 
     private static Void produce(RocketMqClientFactory client, int share) throws Exception {
         try (Producer producer = client.producer("steps")) {
-            for (int number = 1; number <= MESSAGES_OF_A_GROUP; number++) {
+            for (int number = 1; number <= MESSAGES_PER_GROUP; number++) {
                 for (int group = share; group < GROUPS; group += PRODUCERS) {
                     send(producer, "order-" + group, number);
                 }

@@ -22,28 +22,28 @@ class PackageIT {
 
     private static final Path DIRECTORY = Path.of(System.getProperty("argosy.work"), "package");
     private static final Path INSTALL_DIRECTORY = DIRECTORY.resolve("argosy");
-    private static final Pattern LINK = Pattern.compile("]\\((?!https?:|#)([^)#\\s]+)");
+    private static final Pattern LINK_PATTERN = Pattern.compile("]\\((?!https?:|#)([^)#\\s]+)");
 
     @BeforeAll
     static void unpack() throws Exception {
         Host.assumeLinux("scripts/package.sh, which uses GNU tools");
         RunDirectoryCleaner.delete(DIRECTORY);
         Files.createDirectories(DIRECTORY);
-        String script = TestCluster.home("scripts/package.sh").toString();
+        String script = TestCluster.homePath("scripts/package.sh").toString();
         Map<String, String> environment = Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
         ProcessResult laidOut =
                 run(environment, script, "--platforms", "linux-arm64", "--unpacked", INSTALL_DIRECTORY.toString());
-        assertThat(laidOut.code()).as(laidOut.output()).isZero();
+        assertThat(laidOut.exitCode()).as(laidOut.output()).isZero();
     }
 
     @AfterAll
-    static void delete() {
+    static void deleteUnpackedFiles() {
         RunDirectoryCleaner.delete(DIRECTORY);
     }
 
     @Test
     void archiveHasTheExpectedDirectoriesAndNativeLibraries() throws IOException {
-        assertThat(names(INSTALL_DIRECTORY))
+        assertThat(fileNames(INSTALL_DIRECTORY))
                 .containsExactlyInAnyOrder(
                         "ARCHITECTURE.md",
                         "CHANGELOG.md",
@@ -61,7 +61,7 @@ class PackageIT {
                         "lib",
                         "monitoring",
                         "sim");
-        assertThat(names(INSTALL_DIRECTORY.resolve("bin")))
+        assertThat(fileNames(INSTALL_DIRECTORY.resolve("bin")))
                 .containsExactlyInAnyOrder(
                         "argosy",
                         "jvm.sh",
@@ -71,10 +71,11 @@ class PackageIT {
                         "lossy.sh",
                         "simulate.sh",
                         "class-archive.sh");
-        assertThat(names(INSTALL_DIRECTORY.resolve("conf"))).containsExactlyInAnyOrder("broker-1.yaml", "namesrv.yaml");
+        assertThat(fileNames(INSTALL_DIRECTORY.resolve("conf")))
+                .containsExactlyInAnyOrder("broker-1.yaml", "namesrv.yaml");
         Path rocks = INSTALL_DIRECTORY
                 .resolve("lib")
-                .resolve(names(INSTALL_DIRECTORY.resolve("lib")).stream()
+                .resolve(fileNames(INSTALL_DIRECTORY.resolve("lib")).stream()
                         .filter(name -> name.startsWith("rocksdbjni"))
                         .findFirst()
                         .orElseThrow());
@@ -93,7 +94,7 @@ class PackageIT {
         }
         List<String> dead = new ArrayList<>();
         for (Path page : pages) {
-            Matcher link = LINK.matcher(Files.readString(page));
+            Matcher link = LINK_PATTERN.matcher(Files.readString(page));
             while (link.find()) {
                 if (!Files.exists(page.resolveSibling(link.group(1)))) {
                     dead.add(page + ": " + link.group(1));
@@ -114,7 +115,7 @@ class PackageIT {
         for (String locale : List.of("C", "C.UTF-8", "xx_XX.UTF-8")) {
             ProcessResult rejected = run(Map.of("LC_ALL", locale), "sh", script.toString());
 
-            assertThat(rejected.code()).as(rejected.output()).isEqualTo(2);
+            assertThat(rejected.exitCode()).as(rejected.output()).isEqualTo(2);
             assertThat(rejected.output())
                     .contains("argosy: this deletes all messages of topic Grüße-订单; add --yes to confirm");
         }
@@ -136,7 +137,7 @@ class PackageIT {
                 .contains("client.openTo: this-machine");
     }
 
-    private static List<String> names(Path directory) throws IOException {
+    private static List<String> fileNames(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).toList();
         }
@@ -145,11 +146,11 @@ class PackageIT {
     private static String runArgosy(String... arguments) throws Exception {
         Stream<String> command = Stream.concat(Stream.of(INSTALL_DIRECTORY + "/bin/argosy"), Stream.of(arguments));
         ProcessResult result = run(Map.of(), command.toArray(String[]::new));
-        assertThat(result.code()).as(result.output()).isZero();
+        assertThat(result.exitCode()).as(result.output()).isZero();
         return result.output();
     }
 
-    private record ProcessResult(int code, String output) {}
+    private record ProcessResult(int exitCode, String output) {}
 
     private static ProcessResult run(Map<String, String> environment, String... command) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);

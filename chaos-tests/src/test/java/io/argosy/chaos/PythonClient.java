@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Assumptions;
 /** The unmodified Python client, from {@code scripts/setup-tests.sh} or the interpreter {@code -Dargosy.python}. */
 final class PythonClient {
 
-    private static final Path PACKAGES = TestCluster.home("target/tools/python-client");
+    private static final Path PACKAGES = TestCluster.homePath("target/tools/python-client");
 
     private final Path directory;
     private final String python;
@@ -25,7 +25,7 @@ final class PythonClient {
 
     /** Skips the test, visibly, where it is not installed. */
     static PythonClient find() throws IOException {
-        Path directory = Files.createDirectories(TestCluster.work("python-client"));
+        Path directory = Files.createDirectories(TestCluster.workPath("python-client"));
         String given = System.getProperty("argosy.python", "");
         if (!given.isEmpty()) {
             return new PythonClient(directory, given);
@@ -59,7 +59,7 @@ final class PythonClient {
     }
 
     private List<String> command(String script, String... arguments) {
-        Path scripts = TestCluster.home("chaos-tests/src/test/python");
+        Path scripts = TestCluster.homePath("chaos-tests/src/test/python");
         List<String> command =
                 new ArrayList<>(List.of(python, scripts.resolve(script).toString()));
         command.addAll(List.of(arguments));

@@ -58,7 +58,8 @@ class RecoverIT {
         // Together these two were a majority, and elect a leader among themselves.
         cluster.restartWithoutWaiting(2);
         cluster.restartWithoutWaiting(3);
-        await().untilAsserted(() -> assertThat(cluster.log(2) + cluster.log(3)).contains("recovery epoch 1"));
+        await().untilAsserted(() ->
+                assertThat(cluster.readLog(2) + cluster.readLog(3)).contains("recovery epoch 1"));
         acknowledged.addAll(send(150, 200));
         assertThat(cluster.storedBodies(1, TOPIC)).isEqualTo(acknowledged);
     }

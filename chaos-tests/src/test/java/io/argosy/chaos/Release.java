@@ -26,7 +26,7 @@ enum Release {
 
     /** Returns a jar with their classes, for {@code CHAOS_RELEASE}. */
     Path unpack() throws IOException {
-        Path work = Files.createDirectories(TestCluster.work());
+        Path work = Files.createDirectories(TestCluster.workPath());
         Path jar = Files.createTempFile(work, directory, ".jar");
         try (InputStream packed = Objects.requireNonNull(
                 Release.class.getResourceAsStream("/" + directory + "/broker.jar.gz"), directory + " is missing")) {

@@ -37,8 +37,8 @@ class RemotingApplicationsIT {
     }
 
     private static void awaitMoreOutput(RemotingClientProcess client, String... first) {
-        int before = client.lines(first).size();
-        await().atMost(TIMEOUT).until(() -> client.lines(first).size() >= before + 30);
+        int before = client.linesStartingWith(first).size();
+        await().atMost(TIMEOUT).until(() -> client.linesStartingWith(first).size() >= before + 30);
     }
 
     @Test
@@ -57,7 +57,8 @@ class RemotingApplicationsIT {
             cluster.runCli("produce", ORDERS, "-m", "fail, from another kind of client");
             await().atMost(TIMEOUT)
                     .until(() -> Stream.of(one, two)
-                            .anyMatch(process -> !process.lines("got", "fail, from another kind of client", "times=1")
+                            .anyMatch(process -> !process.linesStartingWith(
+                                            "got", "fail, from another kind of client", "times=1")
                                     .isEmpty()));
 
             two.kill();
@@ -84,14 +85,14 @@ class RemotingApplicationsIT {
 
     private static void awaitReceived(Set<String> sent, RemotingClientProcess... listeners) {
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(
-                                Stream.of(listeners).flatMap(process -> outputFields(process.lines("got"), 1).stream()))
+                .untilAsserted(() -> assertThat(Stream.of(listeners)
+                                .flatMap(process -> outputFields(process.linesStartingWith("got"), 1).stream()))
                         .containsAll(sent));
     }
 
     private static Set<String> queues(RemotingClientProcess spring, String round) {
         return outputFields(
-                spring.lines("got").stream()
+                spring.linesStartingWith("got").stream()
                         .filter(line -> line.field(1).startsWith(round + '/'))
                         .toList(),
                 3);
@@ -105,18 +106,18 @@ class RemotingApplicationsIT {
                         RemotingClientProcess.start(SPRING, cluster.replicaAddress(leader % 3 + 1), "answers=true");
                 RemotingClientProcess asking =
                         RemotingClientProcess.start(SPRING, cluster.replicaAddress((leader + 1) % 3 + 1))) {
-            awaitAnswersInARow(asking);
+            awaitConsecutiveReplies(asking);
 
             cluster.kill(leader);
 
-            awaitAnswersInARow(asking);
-            assertThat(answering.lines("failed")).isEmpty();
+            awaitConsecutiveReplies(asking);
+            assertThat(answering.linesStartingWith("failed")).isEmpty();
             cluster.restart(leader);
         }
     }
 
     /** A request may time out during a rebalance, but must never get another request's reply. */
-    private static void awaitAnswersInARow(RemotingClientProcess asking) {
+    private static void awaitConsecutiveReplies(RemotingClientProcess asking) {
         AtomicInteger row = new AtomicInteger();
         await().atMost(TIMEOUT).until(() -> {
             String question = "why " + System.nanoTime();
@@ -161,10 +162,10 @@ class RemotingApplicationsIT {
             cluster.restart(leader);
             sender.request("consuming", "lite", "kill-letters", "%DLQ%kill-poison");
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(outputFields(sender.lines("got", "kill-letters"), 2))
-                            .containsAll(outputFields(sender.lines("acked", "kill-poison"), 2)));
-            assertThat(sender.lines("refused", "kill-poison")).isEmpty();
-            assertThat(outputFields(sender.lines("acked", "kill-questions"), 2))
+                    .untilAsserted(() -> assertThat(outputFields(sender.linesStartingWith("got", "kill-letters"), 2))
+                            .containsAll(outputFields(sender.linesStartingWith("acked", "kill-poison"), 2)));
+            assertThat(sender.linesStartingWith("refused", "kill-poison")).isEmpty();
+            assertThat(outputFields(sender.linesStartingWith("acked", "kill-questions"), 2))
                     .allMatch(response -> response.matches("(\\d+): answer to \\1"));
         }
     }
@@ -184,7 +185,9 @@ class RemotingApplicationsIT {
             sender.request("loading", "load", "plain", "p", topic);
             for (RemotingClientProcess process : List.of(one, two)) {
                 await().atMost(TIMEOUT)
-                        .until(() -> outputFields(process.lines("got"), 4).size() == 2);
+                        .until(() -> outputFields(process.linesStartingWith("got"), 4)
+                                        .size()
+                                == 2);
             }
             int follower = cluster.awaitLeader() % 3 + 1;
 
@@ -199,15 +202,15 @@ class RemotingApplicationsIT {
             sender.request("sent", "delayed", "p", topic, "2", "late");
             for (RemotingClientProcess process : List.of(one, two)) {
                 await().atMost(TIMEOUT)
-                        .untilAsserted(() -> assertThat(outputFields(process.lines("got"), 2))
+                        .untilAsserted(() -> assertThat(outputFields(process.linesStartingWith("got"), 2))
                                 .contains("A", "B", "late"));
             }
-            assertThat(one.lines("got", topic, "late").get(0).nanos() - sentNanos)
+            assertThat(one.linesStartingWith("got", topic, "late").get(0).receivedNanos() - sentNanos)
                     .isGreaterThan(Duration.ofSeconds(4).toNanos());
             await().atMost(TIMEOUT)
-                    .untilAsserted(() ->
-                            assertThat(outputFields(sender.lines("got"), 2)).containsExactly("B"));
-            assertThat(sender.lines("refused")).isEmpty();
+                    .untilAsserted(() -> assertThat(outputFields(sender.linesStartingWith("got"), 2))
+                            .containsExactly("B"));
+            assertThat(sender.linesStartingWith("refused")).isEmpty();
         }
     }
 

@@ -41,7 +41,7 @@ final class RemotingClientProcess implements AutoCloseable {
     private final Queue<Line> allLines = new ConcurrentLinkedQueue<>();
 
     /** An output line and the time at which it was read. */
-    record Line(List<String> fields, long nanos) {
+    record Line(List<String> fields, long receivedNanos) {
         String field(int index) {
             return fields.get(index);
         }
@@ -67,7 +67,7 @@ final class RemotingClientProcess implements AutoCloseable {
     /** @param name of a class in {@code resources/classic} that reads commands as {@code ClassicProgram} does */
     static RemotingClientProcess startProgram(String name, String version, String servers, String... properties) {
         Path program = CLASSES_BY_VERSION.computeIfAbsent(name + version, key -> compile(name, version));
-        List<String> command = javaCommand("-Xmx128m", "-cp", program + ":" + libraries(version) + "/*");
+        List<String> command = javaCommand("-Xmx128m", "-cp", program + ":" + libraryDirectory(version) + "/*");
         Arrays.stream(properties).forEach(property -> command.add("-D" + property));
         command.add("-Duser.home=" + TestCluster.requiredProperty("argosy.work"));
         command.add(name);
@@ -87,12 +87,12 @@ final class RemotingClientProcess implements AutoCloseable {
 
     /** Runs {@code mqadmin} 4.9.8 with an operator's credentials, and returns its output. */
     static String mqadmin(String servers, String accessKey, String secretKey, String... arguments) {
-        Path home = TestCluster.work("mqadmin");
+        Path home = TestCluster.workPath("mqadmin");
         List<String> command = javaCommand(
                 "-Drocketmq.home.dir=" + home,
                 "-Duser.home=" + home,
                 "-cp",
-                libraries("4.9.8") + "/*",
+                libraryDirectory("4.9.8") + "/*",
                 "org.apache.rocketmq.tools.command.MQAdminStartup");
         command.addAll(List.of(arguments));
         command.addAll(List.of("-n", servers));
@@ -140,13 +140,13 @@ final class RemotingClientProcess implements AutoCloseable {
         }
     }
 
-    static Path libraries(String version) {
-        return TestCluster.home("chaos-tests/target/classic-clients")
+    static Path libraryDirectory(String version) {
+        return TestCluster.homePath("chaos-tests/target/classic-clients")
                 .resolve(version.equals(FLINK_SINK) ? "5.3.3" : version);
     }
 
-    private static Path sources() {
-        return TestCluster.home("chaos-tests/src/test/resources/classic");
+    private static Path sourceDirectory() {
+        return TestCluster.homePath("chaos-tests/src/test/resources/classic");
     }
 
     private static String mainClass(String version) {
@@ -157,9 +157,9 @@ final class RemotingClientProcess implements AutoCloseable {
         };
     }
 
-    private static void fetchSpring() {
-        String pom = sources().resolve("spring/pom.xml").toString();
-        String target = "-DoutputDirectory=" + libraries(SPRING);
+    private static void fetchSpringLibraries() {
+        String pom = sourceDirectory().resolve("spring/pom.xml").toString();
+        String target = "-DoutputDirectory=" + libraryDirectory(SPRING);
         String output = run(List.of("mvn", "-B", "-f", pom, "dependency:copy-dependencies", target));
         if (!output.contains("BUILD SUCCESS")) {
             throw new AssertionError("the Spring starter cannot be fetched:\n" + output);
@@ -167,12 +167,12 @@ final class RemotingClientProcess implements AutoCloseable {
     }
 
     private static Path compile(String name, String version) {
-        Path classes = TestCluster.work("classic-program-" + version);
-        Path source = sources().resolve(name + ".java");
+        Path classes = TestCluster.workPath("classic-program-" + version);
+        Path source = sourceDirectory().resolve(name + ".java");
         if (version.equals(SPRING)) {
-            fetchSpring();
+            fetchSpringLibraries();
         }
-        try (Stream<Path> jars = Files.list(libraries(version))) {
+        try (Stream<Path> jars = Files.list(libraryDirectory(version))) {
             Files.createDirectories(classes);
             String classPath = jars.map(Path::toString).collect(Collectors.joining(":"));
             compile(List.of(source), classPath, classes);
@@ -246,7 +246,7 @@ final class RemotingClientProcess implements AutoCloseable {
     }
 
     /** Returns all output lines that start with these fields. */
-    List<Line> lines(String... first) {
+    List<Line> linesStartingWith(String... first) {
         List<String> begin = List.of(first);
         return allLines.stream()
                 .filter(line -> line.fields().size() >= begin.size()
@@ -255,8 +255,10 @@ final class RemotingClientProcess implements AutoCloseable {
     }
 
     /** Returns the bodies of all messages that the consumer group has received in this process. */
-    List<String> bodies(String group) {
-        return lines("got", group).stream().map(line -> line.field(2)).toList();
+    List<String> receivedBodies(String group) {
+        return linesStartingWith("got", group).stream()
+                .map(line -> line.field(2))
+                .toList();
     }
 
     /**

@@ -58,7 +58,7 @@ class RemotingClientsIT {
 
     /** Waits for a consumer group's delivery with this index, and returns its fields. */
     private static List<String> awaitDelivery(RemotingClientProcess client, String group, int index) {
-        return await().until(() -> client.lines("got", group), lines -> lines.size() > index)
+        return await().until(() -> client.linesStartingWith("got", group), lines -> lines.size() > index)
                 .get(index)
                 .fields();
     }
@@ -77,9 +77,9 @@ class RemotingClientsIT {
         v4.request("consuming", "consume", "classic-old", "classic-mixed");
         v5AtReplicaWithTls.request("consuming", "consume", "classic-young", "classic-mixed", "a");
         await().untilAsserted(() -> {
-            assertThat(v4.bodies("classic-old"))
+            assertThat(v4.receivedBodies("classic-old"))
                     .containsExactlyInAnyOrder("from 4", "from 4", "from 5", "one", "two", "from argosy");
-            assertThat(v5AtReplicaWithTls.bodies("classic-young")).containsExactly("from 4", "from 4");
+            assertThat(v5AtReplicaWithTls.receivedBodies("classic-young")).containsExactly("from 4", "from 4");
         });
         assertThat(cluster.runCli("consume", "classic-mixed", "--group", "official", "--count", "6"))
                 .contains("from 4", "from 5", "two", "from argosy");
@@ -152,7 +152,7 @@ class RemotingClientsIT {
     }
 
     private static long consumedQueueCount(RemotingClientProcess consumer, String body) {
-        return consumer.lines("got", "classic-shared", body).stream()
+        return consumer.linesStartingWith("got", "classic-shared", body).stream()
                 .map(line -> line.field(4))
                 .distinct()
                 .count();
@@ -172,7 +172,7 @@ class RemotingClientsIT {
             first.kill();
 
             assertThat(awaitDelivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
-            await().until(() -> !v5.lines("checked", "later").isEmpty());
+            await().until(() -> !v5.linesStartingWith("checked", "later").isEmpty());
         }
     }
 
@@ -189,11 +189,12 @@ class RemotingClientsIT {
             // The check of this later message shows that the broker could have checked the records.
             sink.request("done", "unprotected", topic, "control");
             assertThat(sink.await("checked")).containsExactly("checked", "control");
-            assertThat(v4.bodies(topic)).isEmpty();
+            assertThat(v4.receivedBodies(topic)).isEmpty();
 
             sink.request("done", "checkpoint");
 
-            await().untilAsserted(() -> assertThat(v4.bodies(topic)).containsExactlyInAnyOrder("first", "second"));
+            await().untilAsserted(
+                            () -> assertThat(v4.receivedBodies(topic)).containsExactlyInAnyOrder("first", "second"));
         }
     }
 

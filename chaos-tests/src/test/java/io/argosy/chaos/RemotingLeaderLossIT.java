@@ -75,27 +75,32 @@ class RemotingLeaderLossIT {
             awaitAllReceived(reader, "loss-tx", committed);
 
             System.out.println("longest pauses in ms: " + longestPauses(sender, decider, reader, puller));
-            assertThat(sender.lines("refused", NORMAL_TOPIC)).isEmpty();
-            assertThat(outOfOrderMessages(reader.lines("got", "loss-orderly"))).isEmpty();
-            Map<String, Set<Position>> places = positionsByBody(reader.lines("got", "loss-tx"));
+            assertThat(sender.linesStartingWith("refused", NORMAL_TOPIC)).isEmpty();
+            assertThat(outOfOrderMessages(reader.linesStartingWith("got", "loss-orderly")))
+                    .isEmpty();
+            Map<String, Set<Position>> places = positionsByBody(reader.linesStartingWith("got", "loss-tx"));
             assertThat(places.values()).allMatch(set -> set.size() == 1);
             assertThat(places.keySet()).noneMatch(body -> body.startsWith("ROLLBACK"));
         }
     }
 
     private static void awaitMoreAcks(RemotingClientProcess sender, String topic) {
-        int before = sender.lines("acked", topic).size();
-        await().atMost(TIMEOUT).until(() -> sender.lines("acked", topic).size() >= before + 100);
+        int before = sender.linesStartingWith("acked", topic).size();
+        await().atMost(TIMEOUT)
+                .until(() -> sender.linesStartingWith("acked", topic).size() >= before + 100);
     }
 
     private static Set<String> ackedBodies(RemotingClientProcess sender, String topic) {
-        return sender.lines("acked", topic).stream().map(line -> line.field(2)).collect(Collectors.toSet());
+        return sender.linesStartingWith("acked", topic).stream()
+                .map(line -> line.field(2))
+                .collect(Collectors.toSet());
     }
 
     private static void awaitAllReceived(RemotingClientProcess reader, String group, Set<String> bodies) {
         await().atMost(TIMEOUT).untilAsserted(() -> {
             Set<String> missing = new HashSet<>(bodies);
-            missing.removeAll(positionsByBody(reader.lines("got", group)).keySet());
+            missing.removeAll(
+                    positionsByBody(reader.linesStartingWith("got", group)).keySet());
             assertThat(missing).as(group).isEmpty();
         });
     }
@@ -133,17 +138,17 @@ class RemotingLeaderLossIT {
             RemotingClientProcess reader,
             RemotingClientProcess puller) {
         Map<String, Long> pauses = new LinkedHashMap<>();
-        pauses.put("send", longestPause(sender.lines("acked", NORMAL_TOPIC)));
-        pauses.put("send with a selector", longestPause(sender.lines("acked", ORDERED_TOPIC)));
-        pauses.put("send in a transaction", longestPause(decider.lines("acked", TRANSACTION_TOPIC)));
-        pauses.put("push", longestPause(reader.lines("got", "loss-push")));
-        pauses.put("push from one queue", pauseOfAQueue(reader.lines("got", "loss-push")));
-        pauses.put("in order", pauseOfAQueue(reader.lines("got", "loss-orderly")));
-        pauses.put("lite pull from one queue", pauseOfAQueue(puller.lines("got", "loss-lite")));
+        pauses.put("send", longestPause(sender.linesStartingWith("acked", NORMAL_TOPIC)));
+        pauses.put("send with a selector", longestPause(sender.linesStartingWith("acked", ORDERED_TOPIC)));
+        pauses.put("send in a transaction", longestPause(decider.linesStartingWith("acked", TRANSACTION_TOPIC)));
+        pauses.put("push", longestPause(reader.linesStartingWith("got", "loss-push")));
+        pauses.put("push from one queue", longestPauseOfAnyQueue(reader.linesStartingWith("got", "loss-push")));
+        pauses.put("in order", longestPauseOfAnyQueue(reader.linesStartingWith("got", "loss-orderly")));
+        pauses.put("lite pull from one queue", longestPauseOfAnyQueue(puller.linesStartingWith("got", "loss-lite")));
         return pauses;
     }
 
-    private static long pauseOfAQueue(List<Line> got) {
+    private static long longestPauseOfAnyQueue(List<Line> got) {
         return got.stream()
                 .collect(Collectors.groupingBy(line -> line.field(4), TreeMap::new, Collectors.toList()))
                 .values()
@@ -156,7 +161,8 @@ class RemotingLeaderLossIT {
     private static long longestPause(List<Line> lines) {
         long longest = 0;
         for (int i = 1; i < lines.size(); i++) {
-            longest = Math.max(longest, lines.get(i).nanos() - lines.get(i - 1).nanos());
+            longest = Math.max(
+                    longest, lines.get(i).receivedNanos() - lines.get(i - 1).receivedNanos());
         }
         return longest / 1_000_000;
     }

@@ -17,13 +17,13 @@ class RemotingPermissionsIT {
 
     private static TestCluster cluster;
     private static String admin;
-    private static String shopSecret;
+    private static String shopUserSecret;
 
     @BeforeAll
     static void enableAccessControl(TestCluster shared) throws IOException {
         cluster = shared;
         admin = cluster.createUser("classic-admin", "--superuser");
-        shopSecret = cluster.createUser("classic-shop");
+        shopUserSecret = cluster.createUser("classic-shop");
         cluster.runCli("acl", "grant", "classic-shop", "publish", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-first");
@@ -41,7 +41,7 @@ class RemotingPermissionsIT {
     void unauthorizedGroupDoesNotAffectOtherGroupsInTheSameProcess() {
         cluster.runCli("topic", "create", "rights", "--queues", "2");
         try (RemotingClientProcess client =
-                        cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopSecret);
+                        cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopUserSecret);
                 RemotingClientProcess stranger = cluster.remotingClient("5.3.3");
                 RemotingClientProcess liar = RemotingClientProcess.start(
                         "5.3.3", cluster.replicaAddress(1), "accessKey=classic-shop", "secretKey=wrong")) {
@@ -64,7 +64,7 @@ class RemotingPermissionsIT {
     }
 
     private static void awaitReceived(RemotingClientProcess client, String group, int count) {
-        await().until(() -> client.lines("got", group).size() == count);
+        await().until(() -> client.linesStartingWith("got", group).size() == count);
     }
 
     private static String mqadmin(String... arguments) {
@@ -83,7 +83,7 @@ class RemotingPermissionsIT {
     @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
         String[] forbidden = {"updateTopic", "-c", "argosy", "-t", "not-granted"};
-        assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-shop", shopSecret, forbidden))
+        assertThat(RemotingClientProcess.mqadmin(cluster.endpoints(), "classic-shop", shopUserSecret, forbidden))
                 .contains("permission");
         assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "2", "-w", "2"))
                 .contains("success");
@@ -95,7 +95,7 @@ class RemotingPermissionsIT {
         assertThat(cluster.runCli("group", "describe", "rights-first")).contains("4 attempts");
 
         try (RemotingClientProcess client =
-                cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopSecret)) {
+                cluster.remotingClient("4.9.8", "accessKey=classic-shop", "secretKey=" + shopUserSecret)) {
             client.request("consuming", "consume", "rights-first", "rights-tools");
             List<String> sent = client.request("sent", "send", "p", "rights-tools", "tag", "order-7", "find me");
             awaitReceived(client, "rights-first", 1);

@@ -231,10 +231,10 @@ class RocketMqJavaClientIT {
                 RemotingClientProcess remoting = cluster.remotingClient("4.9.8")) {
             remoting.request("consuming", "consume", "kill-remoting", "kill-remoting");
             remoting.request("sent", "send", "p", "kill-remoting", "a", "k", "before");
-            await().until(() -> remoting.bodies("kill-remoting").contains("before"));
+            await().until(() -> remoting.receivedBodies("kill-remoting").contains("before"));
             sendInOrder(producer, "1", "2", "3");
-            Transaction rolledBack = sendHalf(producer, "rolled back");
-            Transaction committed = sendHalf(producer, "committed");
+            Transaction rolledBack = sendHalfMessage(producer, "rolled back");
+            Transaction committed = sendHalfMessage(producer, "committed");
             producer.send(RocketMqClientFactory.message(
                     "kill-delayed", "not due", Instant.now().plus(Duration.ofHours(1))));
 
@@ -248,8 +248,8 @@ class RocketMqJavaClientIT {
             sendInOrder(producer, "4", "5", "6");
             rolledBack.rollback();
             committed.commit();
-            await().untilAsserted(
-                            () -> assertThat(remoting.bodies("kill-remoting")).containsOnly("before", "after"));
+            await().untilAsserted(() ->
+                    assertThat(remoting.receivedBodies("kill-remoting")).containsOnly("before", "after"));
         }
         assertThat(receive(client, "kill-ordered", "kill-ordered", 6)).containsExactly("1", "2", "3", "4", "5", "6");
         assertThat(receive(client, "kill-transactions", "kill-transactions", 1)).containsExactly("committed");
@@ -264,7 +264,7 @@ class RocketMqJavaClientIT {
         }
     }
 
-    private static Transaction sendHalf(Producer producer, String body) throws ClientException {
+    private static Transaction sendHalfMessage(Producer producer, String body) throws ClientException {
         Transaction transaction = producer.beginTransaction();
         producer.send(RocketMqClientFactory.message("kill-transactions", body), transaction);
         return transaction;

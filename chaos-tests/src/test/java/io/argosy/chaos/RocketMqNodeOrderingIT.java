@@ -39,7 +39,7 @@ class RocketMqNodeOrderingIT {
     }
 
     @Test
-    void orderingDelaysAndTransactionsSurviveALeaderKill() throws Exception {
+    void fifoDelayedAndTransactionalMessagesSurviveALeaderKill() throws Exception {
         Process producer = node.start("rounds.log", "rounds.js", cluster.endpoints(), Integer.toString(GROUPS));
         // The first ordered message creates the FIFO topic, and a push consumer reads the topic's type only once.
         await().atMost(TIMEOUT).until(() -> !producerOutput("round ").isEmpty());
@@ -62,11 +62,11 @@ class RocketMqNodeOrderingIT {
         int rounds = producerOutput("round ").size();
         for (String log : List.of("push.log", "simple.log")) {
             await().atMost(TIMEOUT)
-                    .until(() -> Collections.frequency(lastStepByGroup(log).values(), rounds) == GROUPS);
+                    .until(() -> Collections.frequency(lastSequenceByGroup(log).values(), rounds) == GROUPS);
         }
         List<String> expected = producerOutput("expect ");
         await().atMost(TIMEOUT).until(() -> receivedBodies().containsAll(expected));
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> cluster.openTransactions() == 0);
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> cluster.openTransactionCount() == 0);
         List<String> received = receivedBodies();
         received.removeAll(producerOutput("perhaps "));
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
@@ -81,7 +81,7 @@ class RocketMqNodeOrderingIT {
     }
 
     /** Returns each message group's last number. A message may be redelivered, but not skipped. */
-    private static Map<String, Integer> lastStepByGroup(String log) throws IOException {
+    private static Map<String, Integer> lastSequenceByGroup(String log) throws IOException {
         Map<String, Integer> last = new HashMap<>();
         for (String line : node.lines(log)) {
             String[] words = line.split(" ", 4);

@@ -17,13 +17,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @LongRun
 class RocketMqSpringStarterIT {
 
-    private static final String BOOT_OF_SAMPLE = "3.5.16";
+    private static final String SAMPLE_SPRING_BOOT_VERSION = "3.5.16";
 
     @TempDir
     private Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {BOOT_OF_SAMPLE, "4.2.0"})
+    @ValueSource(strings = {SAMPLE_SPRING_BOOT_VERSION, "4.2.0"})
     void sampleApplicationReceivesEveryMessageType(String boot, TestCluster cluster) throws Exception {
         copySample(boot);
         run(cluster, "mvn", "-B", "-q", "package");
@@ -45,8 +45,8 @@ class RocketMqSpringStarterIT {
 
     /** With a topic for each version, so that no run gets the messages of another. */
     private void copySample(String boot) throws IOException {
-        Path sample = TestCluster.home("examples/rocketmq-spring");
-        assertThat(sample.resolve("pom.xml")).content().contains(BOOT_OF_SAMPLE);
+        Path sample = TestCluster.homePath("examples/rocketmq-spring");
+        assertThat(sample.resolve("pom.xml")).content().contains(SAMPLE_SPRING_BOOT_VERSION);
         try (Stream<Path> sources = Files.walk(sample.resolve("src"))) {
             for (Path file : Stream.concat(Stream.of(sample.resolve("pom.xml")), sources.filter(Files::isRegularFile))
                     .toList()) {
@@ -55,7 +55,7 @@ class RocketMqSpringStarterIT {
                 Files.writeString(
                         copy,
                         Files.readString(file)
-                                .replace(BOOT_OF_SAMPLE, boot)
+                                .replace(SAMPLE_SPRING_BOOT_VERSION, boot)
                                 .replace("shop-orders", "shop-orders-" + boot.replace('.', '-')));
             }
         }

@@ -39,8 +39,9 @@ class RollingRestartIT {
         cluster.runCli("topic", "create", FIFO_TOPIC, "--type", "fifo");
         String[] settings = {"pause=100", "poll=" + (LongRun.ENABLED ? 30_000 : 2000)};
         try (RemotingClientProcess steady = cluster.remotingClient("4.9.8", settings);
-                RemotingClientProcess rare =
-                        LongRun.ENABLED ? RemotingClientProcess.start("5.3.3", replicas(cluster), settings) : steady;
+                RemotingClientProcess rare = LongRun.ENABLED
+                        ? RemotingClientProcess.start("5.3.3", replicaEndpoints(cluster), settings)
+                        : steady;
                 Producer grpc =
                         TestCluster.grpcClient(cluster.endpoints(), false).producer(TOPIC, FIFO_TOPIC);
                 SteadyLoad argosy = new SteadyLoad(cluster, TOPIC)) {
@@ -70,7 +71,7 @@ class RollingRestartIT {
             grpcLoad.join();
             steady.request("stopped", "stop");
             argosy.finish();
-            assertThat(steady.lines("refused")).isEmpty();
+            assertThat(steady.linesStartingWith("refused")).isEmpty();
             assertThat(grpcFailures).isEmpty();
         } finally {
             finished = true;
@@ -78,7 +79,7 @@ class RollingRestartIT {
     }
 
     /** A client with these addresses gets its routes from the replicas instead of the name server. */
-    private static String replicas(TestCluster cluster) {
+    private static String replicaEndpoints(TestCluster cluster) {
         return String.join(";", cluster.replicaAddress(1), cluster.replicaAddress(2), cluster.replicaAddress(3));
     }
 
@@ -102,9 +103,10 @@ class RollingRestartIT {
     }
 
     private void awaitProgress(RemotingClientProcess remoting, SteadyLoad argosy) {
-        int remotingBefore = remoting.lines("acked").size();
+        int remotingBefore = remoting.linesStartingWith("acked").size();
         int grpcBefore = grpcRounds.get();
         argosy.awaitProgress();
-        await().until(() -> remoting.lines("acked").size() > remotingBefore + 10 && grpcRounds.get() > grpcBefore + 10);
+        await().until(() ->
+                remoting.linesStartingWith("acked").size() > remotingBefore + 10 && grpcRounds.get() > grpcBefore + 10);
     }
 }

@@ -60,7 +60,7 @@ class SideBySideFilesTest {
         for (String version : Observations.CLIENT_VERSIONS) {
             Observations recorded = Observations.readRecorded(version);
 
-            assertThat(Difference.observedWith(version).values()).allSatisfy((key, value) -> {
+            assertThat(Difference.observationsForVersion(version).values()).allSatisfy((key, value) -> {
                 assertThat(recorded.scenarios()).as(version).contains(Observations.scenarioOf(key));
                 assertThat(value).as("%s %s", version, key).isNotEqualTo(recorded.get(key));
             });
@@ -70,7 +70,8 @@ class SideBySideFilesTest {
     @Test
     void noScenarioIsAborted() throws IOException {
         for (String version : Observations.CLIENT_VERSIONS) {
-            Observations all = Observations.readRecorded(version).overriddenBy(Difference.observedWith(version));
+            Observations all =
+                    Observations.readRecorded(version).overriddenBy(Difference.observationsForVersion(version));
 
             assertThat(all.values().keySet()).noneMatch(key -> key.endsWith("/ABORTED"));
         }
@@ -80,23 +81,24 @@ class SideBySideFilesTest {
     void englishGuideShowsTheDifferences() throws IOException {
         assertGuideUpToDate(
                 "guides/migrate-from-rocketmq.md",
-                table("| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::englishCells));
+                formatDifferencesTable(
+                        "| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::englishCells));
     }
 
     @Test
     void chineseGuideShowsTheDifferences() throws IOException {
         assertGuideUpToDate(
                 "zh/guides/migrate-from-rocketmq.md",
-                table("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chineseCells));
+                formatDifferencesTable("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chineseCells));
     }
 
-    private static String table(String header, String faultMark, Function<Difference, List<String>> language)
-            throws IOException {
+    private static String formatDifferencesTable(
+            String header, String faultMark, Function<Difference, List<String>> language) throws IOException {
         StringBuilder table = new StringBuilder(header).append("\n|---|---|---|\n");
         for (Difference difference : Difference.all()) {
             List<String> cells = language.apply(difference);
             table.append("| %s | %s | %s%s |\n"
-                    .formatted(cells.get(0), cells.get(1), difference.fault() ? faultMark : "", cells.get(2)));
+                    .formatted(cells.get(0), cells.get(1), difference.knownBug() ? faultMark : "", cells.get(2)));
         }
         return table.toString();
     }

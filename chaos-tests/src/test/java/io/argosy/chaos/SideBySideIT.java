@@ -42,7 +42,7 @@ class SideBySideIT {
             String version = run.getKey();
             Observations rocketMq = Observations.readRecorded(version);
             assertThat(rocketMq.scenarios()).containsAll(SuiteProgram.SMOKE_SCENARIOS);
-            Observations expected = rocketMq.overriddenBy(Difference.observedWith(version))
+            Observations expected = rocketMq.overriddenBy(Difference.observationsForVersion(version))
                     .filterScenarios(scenario -> scenario.matches(SuiteProgram.SCENARIO_REGEX)
                             && (LongRun.ENABLED || !rocketMq.isLongRunOnly(scenario)));
             run.getValue().deviationsFrom(expected).forEach(each -> deviations.add(version + ' ' + each));

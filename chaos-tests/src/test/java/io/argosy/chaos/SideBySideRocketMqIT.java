@@ -26,11 +26,11 @@ class SideBySideRocketMqIT {
     void recordedObservationsMatchRealRocketMq() throws Exception {
         assumeTrue(hasNetworkNamespaces(), "SKIPPED: needs unshare, ip and permission to create a network namespace");
 
-        String script = TestCluster.home("benchmarks/systems/rocketmq.sh").toString();
+        String script = TestCluster.homePath("benchmarks/systems/rocketmq.sh").toString();
         // This broker does not check signatures.
         Map<String, String> environment = Map.of(
                 "BENCH_WORK",
-                TestCluster.home("chaos-tests/target/peers").toString(),
+                TestCluster.homePath("chaos-tests/target/peers").toString(),
                 "JAVA_HOME",
                 System.getProperty("java.home"),
                 "ACCESS_KEY",
@@ -43,7 +43,7 @@ class SideBySideRocketMqIT {
         for (Map.Entry<String, Observations> run : observed.entrySet()) {
             String version = run.getKey();
             if ("write".equals(System.getProperty("argosy.golden"))) {
-                rewriteRecord(version, run.getValue());
+                rewriteRecordedObservations(version, run.getValue());
             }
             Observations recorded = Observations.readRecorded(version)
                     .filterScenarios(name -> name.matches(SuiteProgram.SCENARIO_REGEX));
@@ -58,7 +58,7 @@ class SideBySideRocketMqIT {
     }
 
     /** Keeps the observations of the scenarios that were not selected. */
-    private static void rewriteRecord(String version, Observations observed) throws IOException {
+    private static void rewriteRecordedObservations(String version, Observations observed) throws IOException {
         List<String> lines = new ArrayList<>(Observations.readRecorded(version)
                 .filterScenarios(name -> !name.matches(SuiteProgram.SCENARIO_REGEX))
                 .overriddenBy(observed)

@@ -56,7 +56,7 @@ class SnapshotIT {
                     },
                     Background.THREADS);
             cluster.restart(behind);
-            await().atMost(TIMEOUT).until(() -> cluster.log(behind).contains("a snapshot is installed"));
+            await().atMost(TIMEOUT).until(() -> cluster.readLog(behind).contains("a snapshot is installed"));
             enough.set(true);
             load.join(); // fails here if a send did
 
@@ -71,23 +71,23 @@ class SnapshotIT {
                 cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
                 assertThat(cluster.leader()).hasValue(behind);
             });
-            assertHasAllThatIsKept(cluster, expected);
+            assertHasAllRetainedMessages(cluster, expected);
 
             cluster.kill(behind);
             RunDirectoryCleaner.delete(cluster.replicaDirectory(behind).resolve("state"));
             cluster.restart(behind);
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.log(behind).matches("(?s).*the state is lost.*a snapshot is installed.*"));
+                    .until(() -> cluster.readLog(behind).matches("(?s).*the state is lost.*a snapshot is installed.*"));
             await().atMost(TIMEOUT).until(() -> cluster.isReady(behind));
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
-            assertHasAllThatIsKept(cluster, expected);
+            assertHasAllRetainedMessages(cluster, expected);
             cluster.runScript("kill", "all");
-            assertThat(ReplicaLogComparer.compare(cluster)).startsWith(ReplicaLogComparer.EQUAL_LOGS);
+            assertThat(ReplicaLogComparer.compare(cluster)).startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE);
         }
     }
 
     /** The log stays near its limit, so the oldest messages may be deleted between two reads. */
-    private static void assertHasAllThatIsKept(TestCluster cluster, List<String> expected) {
+    private static void assertHasAllRetainedMessages(TestCluster cluster, List<String> expected) {
         List<String> stored = cluster.storedBodies(cluster.awaitLeader(), TOPIC);
         assertThat(stored).hasSizeGreaterThan(expected.size() / 4);
         assertThat(expected).containsSubsequence(stored);

@@ -16,7 +16,7 @@ class SoakIT {
     @Test
     @Timeout(600)
     void clusterStaysHealthyThroughManyTrims() throws Exception {
-        Path directory = TestCluster.work("soak");
+        Path directory = TestCluster.workPath("soak");
         String arguments = "--minutes 2 --warm-up 60 --rate 5000 --log-size 512 --trims 3";
 
         ChaosScenarioRunner.assertScriptSucceeds("scripts/soak.sh", arguments, directory, Map.of());

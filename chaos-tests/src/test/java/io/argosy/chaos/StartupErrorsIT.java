@@ -56,7 +56,7 @@ class StartupErrorsIT {
                 "-XX:+UseSerialGC",
                 "-Xmx256m",
                 "-cp",
-                TestCluster.home("tools/cli/target/argosy-cli/lib") + "/*",
+                TestCluster.homePath("tools/cli/target/argosy-cli/lib") + "/*",
                 "io.argosy.broker.BrokerMain",
                 "--config",
                 config.toString()));

@@ -22,7 +22,7 @@ final class SteadyLoad implements AutoCloseable {
     private final Producer producer;
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private final List<String> ackedBodies = Collections.synchronizedList(new ArrayList<>());
-    private final List<String> failed = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> sendFailures = Collections.synchronizedList(new ArrayList<>());
     private int sentCount;
 
     SteadyLoad(TestCluster cluster, String topic) {
@@ -48,7 +48,7 @@ final class SteadyLoad implements AutoCloseable {
                     if (failure == null) {
                         ackedBodies.add(body);
                     } else {
-                        failed.add(body + ": " + failure);
+                        sendFailures.add(body + ": " + failure);
                     }
                 });
     }
@@ -62,8 +62,8 @@ final class SteadyLoad implements AutoCloseable {
     List<String> finish() throws InterruptedException {
         scheduler.shutdown();
         assertThat(scheduler.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
-        await().until(() -> ackedBodies.size() + failed.size() == sentCount);
-        assertThat(failed).isEmpty();
+        await().until(() -> ackedBodies.size() + sendFailures.size() == sentCount);
+        assertThat(sendFailures).isEmpty();
         return List.copyOf(ackedBodies);
     }
 

@@ -66,7 +66,7 @@ final class SuiteProgram {
      */
     static Map<String, Observations> run(String broker, List<String> wrapper, Map<String, String> environment)
             throws IOException, InterruptedException {
-        Path directory = TestCluster.home("chaos-tests/target/side-by-side").resolve(broker);
+        Path directory = TestCluster.homePath("chaos-tests/target/side-by-side").resolve(broker);
         RunDirectoryCleaner.delete(directory);
         Path classes = Files.createDirectories(directory.resolve("classes"));
         List<Path> sources = listFiles(Observations.DIRECTORY.resolve("program"));
@@ -99,7 +99,7 @@ final class SuiteProgram {
     private static Path argumentFile(Path directory, Path classes, String version) throws IOException {
         Path userHome = Files.createDirectories(directory.resolve("home-" + version));
         // The client's optional compression libraries come from the server's distribution.
-        Stream<Path> compression = listFiles(TestCluster.home("tools/cli/target/argosy-cli/lib")).stream()
+        Stream<Path> compression = listFiles(TestCluster.homePath("tools/cli/target/argosy-cli/lib")).stream()
                 .filter(jar -> jar.getFileName().toString().matches("(lz4-java|zstd-jni)-.*"));
         Stream<String> arguments = Stream.of(
                 "-Xms256m",
@@ -128,7 +128,7 @@ final class SuiteProgram {
 
     private static String classPath(String version) throws IOException {
         // Only mqadmin needs this logging library, which would print every debug message.
-        return listFiles(RemotingClientProcess.libraries(version)).stream()
+        return listFiles(RemotingClientProcess.libraryDirectory(version)).stream()
                 .filter(jar -> !jar.getFileName().toString().startsWith("logback"))
                 .map(Path::toString)
                 .collect(Collectors.joining(":"));

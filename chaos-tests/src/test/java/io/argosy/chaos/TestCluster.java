@@ -45,7 +45,7 @@ final class TestCluster extends ProcessCluster {
             "-XX:-BytecodeVerificationRemote");
 
     /** A claim for so many broker groups has the ports of nine replicas. */
-    private static final int CLAIMED_GROUPS = 7;
+    private static final int BROKER_GROUPS_PER_PORT_BLOCK = 7;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
@@ -58,7 +58,7 @@ final class TestCluster extends ProcessCluster {
             int replicas,
             int featureLevelMin,
             Map<String, String> environment) {
-        super(home(), directory, reservation.ports().namesrv(), replicas, withTestDefaults(environment));
+        super(homePath(), directory, reservation.ports().namesrv(), replicas, withTestDefaults(environment));
         this.reservation = reservation;
         this.featureLevelMin = featureLevelMin;
     }
@@ -66,7 +66,7 @@ final class TestCluster extends ProcessCluster {
     static Map<String, String> withTestDefaults(Map<String, String> environment) {
         Map<String, String> settings = new HashMap<>(environment);
         settings.putIfAbsent("ARGOSY_JAVA_OPTS", String.join(" ", JVM_FLAGS));
-        RaftConfig.ElectionTiming timing = RaftConfig.ElectionTiming.relaxed(3);
+        RaftConfig.ElectionTiming timing = RaftConfig.ElectionTiming.withLongTestTimeouts(3);
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MIN", timing.electionMin().toMillis() + "ms");
         settings.putIfAbsent("ARGOSY_RAFT_ELECTION_MAX", timing.electionMax().toMillis() + "ms");
         return settings;
@@ -75,7 +75,7 @@ final class TestCluster extends ProcessCluster {
     /** Claims the ports for a cluster of processes. The name server's port is the cluster's base port. */
     static PortBlockReservation claimPorts() {
         assumeSupported();
-        return PortBlockReservation.take(CLAIMED_GROUPS);
+        return PortBlockReservation.take(BROKER_GROUPS_PER_PORT_BLOCK);
     }
 
     static TestCluster start(String name, Map<String, String> environment) {
@@ -89,7 +89,7 @@ final class TestCluster extends ProcessCluster {
     /** @param configure runs before the first start, and may write the replicas' configuration files */
     static TestCluster start(
             String name, int replicas, Map<String, String> environment, Consumer<TestCluster> configure) {
-        Path directory = work(name);
+        Path directory = workPath(name);
         RunDirectoryCleaner.delete(directory);
         int featureLevelMin = environment.containsKey("CHAOS_RELEASE") ? 0 : Feature.LEVEL_SUPPORTED;
         TestCluster cluster = new TestCluster(directory, claimPorts(), replicas, featureLevelMin, environment);
@@ -152,7 +152,7 @@ final class TestCluster extends ProcessCluster {
                     .filter(replica -> isListening(replicaPort(replica)))
                     .mapToObj(this::state)
                     .toList();
-            assertThat(ClusterReadiness.problem(running, nameServer, featureLevelMin))
+            assertThat(ClusterReadiness.notReadyReason(running, nameServer, featureLevelMin))
                     .isEmpty();
         });
     }
@@ -226,7 +226,8 @@ final class TestCluster extends ProcessCluster {
         if (!Files.isDirectory(logs)) {
             return;
         }
-        Path kept = home("chaos-tests/target/cluster-logs").resolve(directory().getFileName());
+        Path kept =
+                homePath("chaos-tests/target/cluster-logs").resolve(directory().getFileName());
         RunDirectoryCleaner.delete(kept);
         try {
             Files.createDirectories(kept.getParent());
@@ -267,12 +268,12 @@ final class TestCluster extends ProcessCluster {
     }
 
     /** Returns a path in the source checkout. */
-    static Path home(String... names) {
+    static Path homePath(String... names) {
         return Path.of(requiredProperty("argosy.home"), names);
     }
 
     /** Returns a path in the directory for test data. */
-    static Path work(String... names) {
+    static Path workPath(String... names) {
         return Path.of(requiredProperty("argosy.work"), names);
     }
 

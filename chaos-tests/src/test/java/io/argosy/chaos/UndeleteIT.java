@@ -55,7 +55,7 @@ class UndeleteIT {
                     .mapToObj(i -> producer.sendAsync(message("first-" + i).build()))
                     .toList()
                     .forEach(CompletableFuture::join);
-            GROUPS.forEach(group -> readHalf(client, group));
+            GROUPS.forEach(group -> consumeHalfOfTheMessages(client, group));
             List<Transaction> open = IntStream.range(0, TRANSACTIONS)
                     .mapToObj(i ->
                             producer.sendInTransaction(message("waited-t" + i).build()))
@@ -124,7 +124,7 @@ class UndeleteIT {
         cluster.retryCli(TIMEOUT, "topic", "list", "--deleted");
     }
 
-    private static void readHalf(ArgosyClient client, String group) {
+    private static void consumeHalfOfTheMessages(ArgosyClient client, String group) {
         try (SimpleConsumer consumer =
                 client.simpleConsumer(group).subscribe(TOPIC).build()) {
             for (int left = MESSAGES / 2; left > 0; ) {
@@ -175,7 +175,7 @@ class UndeleteIT {
         private final Set<String> ackedBodies = ConcurrentHashMap.newKeySet();
         private final AtomicInteger sentCount = new AtomicInteger();
         private final AtomicInteger completedSends = new AtomicInteger();
-        private final AtomicInteger newestAcknowledged = new AtomicInteger();
+        private final AtomicInteger highestAckedNumber = new AtomicInteger();
 
         Load(String prefix, Function<String, CompletableFuture<?>> send) {
             var unused = scheduler.scheduleAtFixedRate(() -> sendOne(prefix, send), 0, 4, TimeUnit.MILLISECONDS);
@@ -186,7 +186,7 @@ class UndeleteIT {
             var unused = send.apply(prefix + number).whenComplete((receipt, failure) -> {
                 if (failure == null) {
                     ackedBodies.add(prefix + number);
-                    newestAcknowledged.accumulateAndGet(number, Math::max);
+                    highestAckedNumber.accumulateAndGet(number, Math::max);
                 }
                 completedSends.incrementAndGet();
             });
@@ -195,7 +195,7 @@ class UndeleteIT {
         /** Until one that is sent from now on is acknowledged. */
         void awaitNextAck() {
             int before = sentCount.get();
-            await().atMost(TIMEOUT).until(() -> newestAcknowledged.get() > before + 100);
+            await().atMost(TIMEOUT).until(() -> highestAckedNumber.get() > before + 100);
         }
 
         /** Ends the load, and returns what was acknowledged. */

@@ -220,7 +220,7 @@ class UpgradeIT {
     }
 
     @Test
-    void onlyForbiddenRequestsFailDuringARollingUpgradeFromLevel16AndAChangeOfTheSecret() throws Exception {
+    void onlyForbiddenRequestsFailDuringRollingUpgradeFromFeatureLevel16AndSecretRotation() throws Exception {
         start(Release.LEVEL_16, "upgrade-16");
         raiseFeatureLevelTo(16);
         cluster.runCli("topic", "create", FORBIDDEN_TOPIC);
@@ -269,7 +269,7 @@ class UpgradeIT {
     /** Today's client also runs here: it meets leaders and relays that do not know its newer requests. */
     @Test
     @LongRun
-    void noCallFailsDuringARollingUpgradeFromLevel10AndAChangeOfTheSecret() throws Exception {
+    void noCallFailsDuringARollingUpgradeFromFeatureLevel10AndSecretRotation() throws Exception {
         start(Release.LEVEL_10, "upgrade-10");
         raiseFeatureLevelTo(10);
         cluster.runCli("topic", "create", TOPIC);

@@ -52,7 +52,7 @@ class UsersIT {
     @BeforeEach
     void startTheEarlierRelease() throws Exception {
         node = NodeClient.find("users-node");
-        certificates = TestCluster.work("users-certificates");
+        certificates = TestCluster.workPath("users-certificates");
         oldCluster = TestCluster.start(
                 "users", Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
         cluster = oldCluster.withEnvironment(Map.of(
@@ -130,7 +130,7 @@ class UsersIT {
     }
 
     /** Stores data for each feature of the earlier release. */
-    private void store() throws IOException {
+    private void storeDataWithOldRelease() throws IOException {
         cluster.runCli("topic", "create", "steps", "--type", "fifo");
         cluster.runCli("group", "create", "strict", "--attempts", "1");
         try (ArgosyClient client = oldCluster.newClient();
@@ -188,7 +188,7 @@ class UsersIT {
     @Test
     void enablingAccessControlKeepsDataAndRejectsNoRequest() throws Exception {
         raiseFeatureLevel(7);
-        store();
+        storeDataWithOldRelease();
         Set<String> sent = new HashSet<>();
         node.start("old.log", "consume.js", "push", oldCluster.endpoints(), "orders", "billing", "*");
         try (Application shop =

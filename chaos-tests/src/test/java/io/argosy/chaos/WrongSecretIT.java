@@ -38,7 +38,7 @@ class WrongSecretIT {
         cluster.restartWithoutWaiting(misconfigured);
 
         send(leader, 100);
-        await().untilAsserted(() -> assertThat(cluster.log(leader))
+        await().untilAsserted(() -> assertThat(cluster.readLog(leader))
                 .containsPattern("peer=" + misconfigured + " .*cluster secrets of the two sides differ"));
         await().during(Duration.ofSeconds(3)).until(() -> !cluster.isReady(misconfigured));
         assertThat(metric(misconfigured, "argosy_raft_last_index"))

@@ -71,7 +71,9 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
         BrokerConfig.Raft raftConfig(int replicas) {
             return new BrokerConfig.Raft(
-                    this == TESTS ? RaftConfig.ElectionTiming.relaxed(replicas) : RaftConfig.ElectionTiming.DEFAULT,
+                    this == TESTS
+                            ? RaftConfig.ElectionTiming.withLongTestTimeouts(replicas)
+                            : RaftConfig.ElectionTiming.DEFAULT,
                     LIMITS,
                     new StorageConfig(RaftConfig.FlushMode.FSYNC, segmentBytes, StorageConfig.DEFAULT.maxBytes()));
         }
@@ -79,7 +81,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
     private static final RaftConfig.ReplicationLimits LIMITS = new RaftConfig.ReplicationLimits(
             RaftConfig.ReplicationLimits.DEFAULT.batchBytesMax(),
-            RaftConfig.ReplicationLimits.DEFAULT.windowBytes(),
+            RaftConfig.ReplicationLimits.DEFAULT.inflightBytesMax(),
             64L << 20,
             16L << 20,
             RaftConfig.ReplicationLimits.DEFAULT.readerThreads(),
@@ -195,11 +197,11 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
             Purpose purpose,
             FatalErrorHandler fatalErrors,
             ComponentLifecycle lifecycle) {
-        this.secretFile = secret(directory);
+        this.secretFile = ensureSecretFile(directory);
         this.ports = ports;
         this.hosts = hosts;
         this.lifecycle = lifecycle;
-        restoreOf(directory, ports).installRestoredData();
+        newDevRestore(directory, ports).installRestoredData();
         NamesrvConfig defaults = NamesrvConfig.local(secretFile);
         lifecycle.add(
                 "name server",
@@ -213,26 +215,26 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                         TLS_CONFIG,
                         defaults.remotingEnabled())));
         for (int group = 1; group <= ports.groups(); group++) {
-            groups.add(startGroup(configs(group, directory, secretFile, ports, hosts, purpose), fatalErrors));
+            groups.add(startGroup(replicaConfigs(group, directory, secretFile, ports, hosts, purpose), fatalErrors));
         }
         replicas = groups.get(0);
     }
 
-    private static String name(int group) {
+    private static String brokerGroupName(int group) {
         return "g" + group;
     }
 
     /** Returns the highest number of a broker group that has data in the directory, or 1 for a new directory. */
     public static int groupsIn(Path directory) {
         return IntStream.rangeClosed(2, GROUPS_MAX)
-                .filter(group -> Files.isDirectory(directory.resolve(name(group))))
+                .filter(group -> Files.isDirectory(directory.resolve(brokerGroupName(group))))
                 .max()
                 .orElse(1);
     }
 
     /** Returns the names of the broker groups that are members of the cluster. */
     public List<String> servingGroups() {
-        return names(false);
+        return brokerGroupNames(false);
     }
 
     /**
@@ -240,13 +242,13 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
      * name servers do not advertise them to clients.
      */
     public List<String> removedGroups() {
-        return names(true);
+        return brokerGroupNames(true);
     }
 
-    private List<String> names(boolean removed) {
+    private List<String> brokerGroupNames(boolean removed) {
         return IntStream.rangeClosed(1, groups.size())
                 .filter(group -> groups.get(group - 1).isRemoved() == removed)
-                .mapToObj(DevCluster::name)
+                .mapToObj(DevCluster::brokerGroupName)
                 .toList();
     }
 
@@ -259,9 +261,9 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     }
 
     /** Returns the configurations of a broker group's replicas, with their data directories below {@code root}. */
-    private static List<BrokerConfig> configs(
+    private static List<BrokerConfig> replicaConfigs(
             int group, Path root, Path secretFile, DevPorts ports, Hosts hosts, Purpose purpose) {
-        Path directory = group == 1 ? root : root.resolve(name(group));
+        Path directory = group == 1 ? root : root.resolve(brokerGroupName(group));
         DevPorts own = ports.ofGroup(group);
         SortedMap<Integer, ReplicaAddresses> advertised = new TreeMap<>();
         own.addresses()
@@ -281,7 +283,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             directory.resolve("broker-" + replica),
                             secretFile,
                             List.of(ports.namesrvAt(1)))
-                    .withGroup(name(group))
+                    .withGroup(brokerGroupName(group))
                     .withTls(TLS_CONFIG)
                     .withBackup(BackupConfig.toDirectory(
                             secretFile.resolveSibling("backup"),
@@ -326,21 +328,22 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                     ExitCode.START_FAILED,
                     directory + " has no backup: only times after the start of its backup can be restored");
         }
-        restoreOf(directory, ports).restoreTo(time, acceptedLosses, progress);
+        newDevRestore(directory, ports).restoreTo(time, acceptedLosses, progress);
         return directory.resolve(DevRestore.REPLACED_DIR);
     }
 
-    private static DevRestore restoreOf(Path directory, DevPorts ports) {
-        Path secretFile = secret(directory);
+    private static DevRestore newDevRestore(Path directory, DevPorts ports) {
+        Path secretFile = ensureSecretFile(directory);
         return new DevRestore(
                 directory,
                 root -> IntStream.rangeClosed(1, ports.groups())
-                        .mapToObj(group -> configs(group, root, secretFile, ports, Hosts.LOOPBACK, Purpose.DEVELOPMENT))
+                        .mapToObj(group ->
+                                replicaConfigs(group, root, secretFile, ports, Hosts.LOOPBACK, Purpose.DEVELOPMENT))
                         .flatMap(List::stream)
                         .toList());
     }
 
-    private static Path secret(Path directory) {
+    private static Path ensureSecretFile(Path directory) {
         Path file = directory.resolve("cluster.secret");
         try {
             Files.createDirectories(directory);

@@ -26,11 +26,11 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
 
     public static final int REPLICAS = 3;
 
-    private static final int NAMESRV_DEFAULT = 8081;
-    private static final int REPLICA_DEFAULT = 10911;
+    private static final int DEFAULT_NAME_SERVER_PORT = 8081;
+    private static final int DEFAULT_REPLICA_PORT = 10911;
     private static final int PORT_STRIDE = 10;
-    private static final int PORTS_OF_NAMESRV = 3;
-    private static final int PORTS_OF_REPLICA = 4;
+    private static final int PORTS_PER_NAME_SERVER = 3;
+    private static final int PORTS_PER_REPLICA = 4;
     private static final String LOOPBACK = "127.0.0.1";
 
     public DevPorts {
@@ -56,8 +56,11 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     /** Returns the default ports, which the tutorials use. */
     public static DevPorts usual() {
         return new DevPorts(
-                NAMESRV_DEFAULT,
-                List.of(REPLICA_DEFAULT, REPLICA_DEFAULT + PORT_STRIDE, REPLICA_DEFAULT + 2 * PORT_STRIDE));
+                DEFAULT_NAME_SERVER_PORT,
+                List.of(
+                        DEFAULT_REPLICA_PORT,
+                        DEFAULT_REPLICA_PORT + PORT_STRIDE,
+                        DEFAULT_REPLICA_PORT + 2 * PORT_STRIDE));
     }
 
     public static DevPorts from(int base) {
@@ -100,11 +103,11 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
 
     private IntStream all() {
         return IntStream.concat(
-                IntStream.range(namesrv, namesrv + PORTS_OF_NAMESRV),
+                IntStream.range(namesrv, namesrv + PORTS_PER_NAME_SERVER),
                 IntStream.rangeClosed(1, groups)
                         .boxed()
                         .flatMap(group -> ofGroup(group).replicas.stream())
-                        .flatMapToInt(port -> IntStream.range(port, port + PORTS_OF_REPLICA)));
+                        .flatMapToInt(port -> IntStream.range(port, port + PORTS_PER_REPLICA)));
     }
 
     public static String inWords(List<Integer> taken) {
@@ -125,7 +128,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
 
     /** Returns the port of the web console, which comes right after the name server's ports. */
     public int console() {
-        return namesrv + PORTS_OF_NAMESRV;
+        return namesrv + PORTS_PER_NAME_SERVER;
     }
 
     public HostPort namesrvAt(int offset) {

@@ -97,7 +97,7 @@ final class DevRestore {
             }
             failure = awaitReplay(replicas, progress);
             if (failure.isEmpty()) {
-                failure = checkGroups(firstOfEachGroup, request, progress);
+                failure = firstFailedPromotionCheck(firstOfEachGroup, request, progress);
             }
             if (failure.isEmpty()) {
                 for (RestoringReplica replica : firstOfEachGroup) {
@@ -118,18 +118,18 @@ final class DevRestore {
      * @throws ServerStartException if a check fails after an earlier attempt has sealed a backup. The new replicas must
      *     then be kept, because only they can continue that backup.
      */
-    private static Optional<String> checkGroups(
+    private static Optional<String> firstFailedPromotionCheck(
             List<RestoringReplica> groups, PromoteStandbyRequest request, Consumer<String> progress)
             throws IOException, PromotionRejectedException {
         List<PromotionReport> reports = new ArrayList<>();
         boolean sealed = false;
         for (RestoringReplica group : groups) {
-            PromotionReport report = group.check(request);
+            PromotionReport report = group.checkPromotion(request);
             reports.add(report);
             sealed |= report.getFenced() || group.info().hasPromotion();
         }
         Optional<String> failure = reports.stream()
-                .flatMap(report -> PromotionReports.failures(report).stream())
+                .flatMap(report -> PromotionReports.describeFailures(report).stream())
                 .findFirst();
         if (failure.isEmpty()) {
             reports.forEach(report -> PromotionReports.operatorNotices(report).forEach(progress));
@@ -150,10 +150,10 @@ final class DevRestore {
                     () -> Optional.of(replicas.stream()
                                     .map(RestoringReplica::info)
                                     .toList())
-                            .filter(now -> failure(now).isPresent() || progressPercent(now) > shown));
+                            .filter(now -> firstRestoreError(now).isPresent() || progressPercent(now) > shown));
             int percent = progressPercent(infos);
-            if (failure(infos).isPresent() || percent == 100) {
-                return failure(infos);
+            if (firstRestoreError(infos).isPresent() || percent == 100) {
+                return firstRestoreError(infos);
             }
             if (percent / 10 > shownPercent / 10) {
                 progress.accept("replayed " + percent + " % of the backup");
@@ -169,7 +169,7 @@ final class DevRestore {
                 .orElseThrow();
     }
 
-    private static Optional<String> failure(List<RestoreInfo> infos) {
+    private static Optional<String> firstRestoreError(List<RestoreInfo> infos) {
         return infos.stream()
                 .filter(info -> info.getState() == RestoreState.RESTORE_STATE_FAILED)
                 .map(RestoreInfo::getProblem)

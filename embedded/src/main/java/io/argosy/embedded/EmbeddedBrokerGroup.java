@@ -62,7 +62,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
         AtomicBoolean killed = new AtomicBoolean();
         Broker broker = Broker.start(config(id), advancedTime, (exitCode, cause) -> {
             if (!killed.get()) {
-                fatalErrors.failed(exitCode, cause);
+                fatalErrors.onFatalError(exitCode, cause);
                 firstFailure = Optional.of(cause);
             }
         });
@@ -206,7 +206,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
             requireNoFailure();
             return isRemoved()
                     ? Optional.empty()
-                    : ClusterReadiness.problem(
+                    : ClusterReadiness.notReadyReason(
                             running.values().stream()
                                     .map(replica -> replica.broker.replicaState())
                                     .toList(),

@@ -26,7 +26,7 @@ final class EmbeddedGroupBootstrap {
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(30);
-    private static final long TRY_AGAIN_MILLIS = 200;
+    private static final long RETRY_DELAY_MILLIS = 200;
 
     private EmbeddedGroupBootstrap() {}
 
@@ -65,10 +65,12 @@ final class EmbeddedGroupBootstrap {
                 } catch (ExecutionException | TimeoutException e) {
                     if (System.nanoTime() - endNanos >= 0) {
                         throw new ServerStartException(
-                                ExitCode.START_FAILED, "the broker group could not be created: " + reason(e), e);
+                                ExitCode.START_FAILED,
+                                "the broker group could not be created: " + describeFailure(e),
+                                e);
                     }
                 }
-                TimeUnit.MILLISECONDS.sleep(TRY_AGAIN_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(RETRY_DELAY_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -76,7 +78,7 @@ final class EmbeddedGroupBootstrap {
         }
     }
 
-    private static String reason(Exception failure) {
+    private static String describeFailure(Exception failure) {
         Throwable cause = failure.getCause();
         return cause instanceof RaftNode.BootstrapException && cause.getMessage() != null
                 ? cause.getMessage()

@@ -18,19 +18,19 @@ import java.util.List;
 public final class PortBlockReservation implements AutoCloseable {
 
     /** Where the search for a free block starts. The whole search range is below the ephemeral ports. */
-    private static final int SEARCH_FROM = 18081;
+    private static final int PORT_RANGE_START = 18081;
 
-    private static final int SEARCH_TO = 32000;
+    private static final int PORT_RANGE_END = 32000;
     private static final int BLOCK_SIZE = 50;
 
     /**
      * The offset, within a block of ports, of the port that is kept bound to mark the block as reserved. It lies
      * between the name server's ports and the first replica's ports.
      */
-    private static final int MARKER_OFFSET = 9;
+    private static final int LOCK_PORT_OFFSET = 9;
 
     private final DevPorts ports;
-    private final List<ServerSocket> markerSockets = new ArrayList<>();
+    private final List<ServerSocket> lockSockets = new ArrayList<>();
 
     private PortBlockReservation(DevPorts ports) {
         this.ports = ports;
@@ -43,24 +43,25 @@ public final class PortBlockReservation implements AutoCloseable {
      * @throws ServerStartException if there is no free block
      */
     public static PortBlockReservation take(int groups) {
-        for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK_SIZE) {
+        for (int base = PORT_RANGE_START; base < PORT_RANGE_END; base += BLOCK_SIZE) {
             PortBlockReservation reservation =
                     new PortBlockReservation(DevPorts.from(base).withGroups(groups));
             // Reserve the block first, and only then test whether its ports are free. The test briefly binds each port.
             // In a block that belongs to another cluster, that could make a restarting replica fail to bind its port.
-            if (reservation.bindMarkers() && reservation.ports.areFree()) {
+            if (reservation.tryBindLockPorts() && reservation.ports.areFree()) {
                 return reservation;
             }
             reservation.close();
         }
         throw new ServerStartException(
-                CANNOT_LISTEN, "no block of ports from " + SEARCH_FROM + " to " + SEARCH_TO + " is free: free one");
+                CANNOT_LISTEN,
+                "no block of ports from " + PORT_RANGE_START + " to " + PORT_RANGE_END + " is free: free one");
     }
 
-    private boolean bindMarkers() {
+    private boolean tryBindLockPorts() {
         try {
             for (int block = ports.namesrv(); block <= ports.lastPort(); block += BLOCK_SIZE) {
-                markerSockets.add(new ServerSocket(block + MARKER_OFFSET, 1, InetAddress.getLoopbackAddress()));
+                lockSockets.add(new ServerSocket(block + LOCK_PORT_OFFSET, 1, InetAddress.getLoopbackAddress()));
             }
             return true;
         } catch (IOException taken) {
@@ -75,7 +76,7 @@ public final class PortBlockReservation implements AutoCloseable {
     @Override
     public void close() {
         try {
-            for (ServerSocket sign : markerSockets) {
+            for (ServerSocket sign : lockSockets) {
                 sign.close();
             }
         } catch (IOException e) {

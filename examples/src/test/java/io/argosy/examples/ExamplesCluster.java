@@ -51,12 +51,12 @@ public final class ExamplesCluster implements AutoCloseable {
     }
 
     /** How a command ended, and what it printed. */
-    public record Outcome(int code, String out, String err) {}
+    public record Outcome(int exitCode, String out, String err) {}
 
     /** Runs a command, which must succeed, and returns what it printed. */
     public String runCli(String... words) {
         Outcome outcome = run(List.of(words));
-        assertThat(outcome.code())
+        assertThat(outcome.exitCode())
                 .as("argosy %s: %s%s", String.join(" ", words), outcome.out(), outcome.err())
                 .isZero();
         return outcome.out();

@@ -58,7 +58,7 @@ final class ExamplesTest {
                 .containsExactlyInAnyOrderElementsOf(tasks);
         assertThat(lines).filteredOn(line -> line.contains(" fails at task 3.")).hasSize(1);
         assertThat(storedBodies("tasks")).containsExactlyInAnyOrderElementsOf(tasks);
-        assertNothingIsLeftFor("workers");
+        assertNoBacklogFor("workers");
     }
 
     @Test
@@ -73,7 +73,7 @@ final class ExamplesTest {
                     .containsExactlyInAnyOrderElementsOf(news.stream()
                             .map(text -> subscriber + " gets: " + text)
                             .toList());
-            assertNothingIsLeftFor(subscriber);
+            assertNoBacklogFor(subscriber);
         }
         assertThat(lines).endsWith("Everybody has everything.");
     }
@@ -138,7 +138,7 @@ final class ExamplesTest {
                 .startsWith("The first worker is too late");
         assertThat(storedBodies("bills")).containsExactly("bill for a lamp");
         assertThat(storedBodies("parcels")).containsExactly("parcel with a lamp");
-        assertNothingIsLeftFor("billing");
+        assertNoBacklogFor("billing");
     }
 
     @Test
@@ -180,7 +180,7 @@ final class ExamplesTest {
         return bodies;
     }
 
-    private void assertNothingIsLeftFor(String group) {
+    private void assertNoBacklogFor(String group) {
         await().untilAsserted(() -> assertThat(cluster.runCli("group", "describe", group, "-o", "json"))
                 .containsPattern("\"lag\" ?: ?0\\b"));
     }

@@ -39,9 +39,9 @@ final class BackupGuidesTest {
     private static final Pattern VARYING_OUTPUT =
             Pattern.compile("\\.\\.\\.|\\d{4}-[\\d-]+T[\\d:.]+Z|\\p{XDigit}{8}-[\\p{XDigit}-]{27}|\\b\\d+(s|KiB)\\b");
 
-    private static final Pattern BODY = Pattern.compile("\"body\":\"([^\"]*)\"");
+    private static final Pattern MESSAGE_BODY_PATTERN = Pattern.compile("\"body\":\"([^\"]*)\"");
 
-    private static final Pattern MARK_OPTION = Pattern.compile("--expect-mark \\S+");
+    private static final Pattern HAND_OVER_OPTION_PATTERN = Pattern.compile("--expect-mark \\S+");
 
     @TempDir
     private Path directory;
@@ -52,7 +52,7 @@ final class BackupGuidesTest {
     private Instant restoreTime = Instant.EPOCH;
 
     /** The option that the last hand-over printed, which replaces the placeholder of the pages. */
-    private String markOption = "--expect-mark MARK";
+    private String printedHandOverOption = "--expect-mark MARK";
 
     @AfterEach
     void stopServers() throws IOException {
@@ -103,7 +103,7 @@ final class BackupGuidesTest {
         runSection(STANDBY_PAGE, "Return to the first site");
         String printed = machines.run("dr1", "argosy backup hand-over --yes");
         String promotion = printed.substring(printed.indexOf("argosy backup promote"));
-        assertThat(promotion).containsPattern(MARK_OPTION);
+        assertThat(promotion).containsPattern(HAND_OVER_OPTION_PATTERN);
         machines.run("mq1", promotion.lines().findFirst().orElseThrow().replace("HOST:PORT", "mq1:10913"));
         assertThat(readOrders("mq1")).containsExactly("first", "last", "at the second site");
     }
@@ -159,7 +159,7 @@ final class BackupGuidesTest {
         machines = new Machines(directory, List.of(names));
         Path conf = directory.resolve("conf");
         List<String> init = List.of("cluster", "init", "--hosts", "mq1,mq2,mq3", "--out", conf.toString());
-        assertThat(ExamplesCluster.run(init, List.of()).code()).isZero();
+        assertThat(ExamplesCluster.run(init, List.of()).exitCode()).isZero();
         for (String name : names) {
             if (name.startsWith("mq")) {
                 machines.run(name, "sudo install -m 640 ../conf/* /etc/argosy/");
@@ -174,8 +174,8 @@ final class BackupGuidesTest {
         for (String name : names) {
             if (!name.startsWith("mq")) {
                 Files.copy(
-                        machines.home("mq1").resolve("argosy-config.tgz"),
-                        machines.home(name).resolve("argosy-config.tgz"));
+                        machines.homeDirectory("mq1").resolve("argosy-config.tgz"),
+                        machines.homeDirectory(name).resolve("argosy-config.tgz"));
             }
         }
     }
@@ -205,7 +205,7 @@ final class BackupGuidesTest {
             Predicate<String> expected =
                     outputMatcher(hasOutput ? blocks.get(i + 1).lines() : List.of());
             String script = block.text()
-                    .replace("--expect-mark MARK", markOption)
+                    .replace("--expect-mark MARK", printedHandOverOption)
                     .replace("restore.to: 2027-01-15T14:05:00Z", "restore.to: " + restoreTime)
                     .replace("--restore-to 10m", "--restore-to " + restoreTime);
             boolean readOnly = block.lines().stream().allMatch(line -> line.matches("argosy \\w+ (status|list)\\b.*"));
@@ -245,11 +245,15 @@ final class BackupGuidesTest {
 
     private void run(String machine, String script, String where, Predicate<String> expected) throws Exception {
         Outcome outcome = machines.run(machine, script, where);
-        if (outcome.code() != 0 || !expected.test(outcome.out())) {
+        if (outcome.exitCode() != 0 || !expected.test(outcome.out())) {
             throw new AssertionError("unexpected result of %s on %s: exit code %s, output:%n%s%s"
-                    .formatted(where, machine, outcome.code(), outcome.out(), machines.logs()));
+                    .formatted(where, machine, outcome.exitCode(), outcome.out(), machines.logs()));
         }
-        MARK_OPTION.matcher(outcome.out()).results().findFirst().ifPresent(mark -> markOption = mark.group());
+        HAND_OVER_OPTION_PATTERN
+                .matcher(outcome.out())
+                .results()
+                .findFirst()
+                .ifPresent(mark -> printedHandOverOption = mark.group());
     }
 
     private void awaitHealthy(String machine) {
@@ -270,6 +274,10 @@ final class BackupGuidesTest {
     private List<String> readOrders(String machine) throws Exception {
         awaitHealthy(machine);
         String printed = machines.run(machine, "argosy consume orders --until-end -o jsonl");
-        return BODY.matcher(printed).results().map(body -> body.group(1)).toList();
+        return MESSAGE_BODY_PATTERN
+                .matcher(printed)
+                .results()
+                .map(body -> body.group(1))
+                .toList();
     }
 }

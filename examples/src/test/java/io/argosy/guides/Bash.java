@@ -27,7 +27,7 @@ import java.util.function.BiFunction;
  */
 final class Bash implements AutoCloseable {
 
-    private static final long BLOCK_SECONDS_MAX = 180;
+    private static final long CODE_BLOCK_TIMEOUT_SECONDS = 180;
 
     private static final String CLI_STUB_SCRIPT = """
             #!/usr/bin/env bash
@@ -44,8 +44,8 @@ final class Bash implements AutoCloseable {
 
     private final BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli;
     private final Path directory;
-    private final Path callsPath;
-    private final Path commandsPath;
+    private final Path callOutputDirectory;
+    private final Path binDirectory;
     private final Tables tables = new Tables();
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     /** Commands of a pipe run side by side. */
@@ -61,9 +61,9 @@ final class Bash implements AutoCloseable {
         Host.assumeLinux("the GNU tools that the manual's shell blocks use");
         this.cli = cli;
         this.directory = Files.createDirectories(directory.resolve("reader"));
-        callsPath = Files.createDirectories(directory.resolve("calls"));
-        commandsPath = Files.createDirectories(directory.resolve("bin"));
-        Path argosy = Files.writeString(commandsPath.resolve("argosy"), CLI_STUB_SCRIPT);
+        callOutputDirectory = Files.createDirectories(directory.resolve("calls"));
+        binDirectory = Files.createDirectories(directory.resolve("bin"));
+        Path argosy = Files.writeString(binDirectory.resolve("argosy"), CLI_STUB_SCRIPT);
         Files.setPosixFilePermissions(argosy, PosixFilePermissions.fromString("rwx------"));
         threads.execute(this::acceptCliCalls);
     }
@@ -71,7 +71,7 @@ final class Bash implements AutoCloseable {
     /** Runs the commands, each of which must succeed, and returns what they printed. */
     String run(Page.Block block) throws IOException, InterruptedException {
         ExamplesCluster.Outcome outcome = run(block.text(), directory, block.location());
-        assertThat(outcome.code())
+        assertThat(outcome.exitCode())
                 .as(
                         "exit code of %s (if no test can run it, put <!-- not run: REASON --> before it), which printed:%n%s",
                         block.location(), outcome.out())
@@ -81,19 +81,19 @@ final class Bash implements AutoCloseable {
 
     /** Runs a script until a command fails. The result has both output streams in {@code out}. */
     ExamplesCluster.Outcome run(String script, Path directory, String where) throws IOException, InterruptedException {
-        Path output = Files.createTempFile(callsPath, "block", ".out");
+        Path output = Files.createTempFile(callOutputDirectory, "block", ".out");
         String stopAtFailure = "set -e -o pipefail\ntrap 'echo \"FAILED: $BASH_COMMAND\" >&2' ERR\n";
         ProcessBuilder bash = new ProcessBuilder("bash", "-c", stopAtFailure + script + "wait\n")
                 .directory(directory.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        bash.environment().merge("PATH", commandsPath.toString(), (path, first) -> first + File.pathSeparator + path);
-        bash.environment().put("ARGOSY_CALLS", callsPath.toString());
+        bash.environment().merge("PATH", binDirectory.toString(), (path, first) -> first + File.pathSeparator + path);
+        bash.environment().put("ARGOSY_CALLS", callOutputDirectory.toString());
         bash.environment().put("ARGOSY_PORT", String.valueOf(server.getLocalPort()));
         Process process = bash.start();
         try {
-            boolean ended = process.waitFor(BLOCK_SECONDS_MAX, TimeUnit.SECONDS);
+            boolean ended = process.waitFor(CODE_BLOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             String printed = Files.readString(output);
             assertThat(ended).as("%s ends; so far: %s", where, printed).isTrue();
             return new ExamplesCluster.Outcome(process.exitValue(), printed, "");
@@ -124,13 +124,13 @@ final class Bash implements AutoCloseable {
                     c = socket.getInputStream().read()) {
                 name.append((char) c);
             }
-            Path call = callsPath.resolve(name.toString());
+            Path call = callOutputDirectory.resolve(name.toString());
             List<String> words = List.of(Files.readString(call.resolve("words")).split("\0"));
             ExamplesCluster.Outcome outcome = cli.apply(Path.of(words.get(0)), arguments(words, call.resolve("in")));
-            tables.read(outcome.out());
+            tables.parseCommandOutput(outcome.out());
             Files.writeString(call.resolve("out"), outcome.out());
             Files.writeString(call.resolve("err"), outcome.err());
-            socket.getOutputStream().write((outcome.code() + "\n").getBytes(UTF_8));
+            socket.getOutputStream().write((outcome.exitCode() + "\n").getBytes(UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -98,7 +98,7 @@ final class GuidesTest {
     @ParameterizedTest
     @MethodSource("io.argosy.guides.Manual#chinesePages")
     void bothLanguagesHaveTheSameCommands(String chinese) throws IOException {
-        String english = Manual.englishOf(chinese);
+        String english = Manual.englishPageOf(chinese);
         List<String> expected = commands(Page.read(english));
         List<String> found = commands(Page.read(chinese));
 
@@ -112,7 +112,7 @@ final class GuidesTest {
 
     @Test
     void everyUserGuideHasAChineseTranslation() throws IOException {
-        assertThat(Manual.chinesePages().stream().map(Manual::englishOf))
+        assertThat(Manual.chinesePages().stream().map(Manual::englishPageOf))
                 .containsAll(Manual.pagesIn("docs/get-started", "docs/concepts", "docs/guides", "docs/operate"));
     }
 

@@ -62,8 +62,8 @@ final class Machines implements AutoCloseable {
         bash = new Bash((directory, words) -> execute(directory.getFileName().toString(), words), this.directory);
         Files.createDirectories(this.directory.resolve("backup"));
         for (String name : names) {
-            Files.createDirectories(home(name).resolve("etc/argosy"));
-            Files.createDirectories(home(name).resolve("var/lib/argosy"));
+            Files.createDirectories(homeDirectory(name).resolve("etc/argosy"));
+            Files.createDirectories(homeDirectory(name).resolve("var/lib/argosy"));
             ports.put(name, PortBlockReservation.take(1));
         }
     }
@@ -78,24 +78,24 @@ final class Machines implements AutoCloseable {
     }
 
     /** Returns the working directory of the machine's user, which is also the machine's root directory. */
-    Path home(String machine) {
+    Path homeDirectory(String machine) {
         return directory.resolve(machine);
     }
 
     /** Runs a script on a machine, and returns its output with the paths and addresses that the pages use. */
     Outcome run(String machine, String script, String where) throws IOException, InterruptedException {
-        Outcome outcome = bash.run(SHELL_FUNCTIONS + script + "\n", home(machine), where);
+        Outcome outcome = bash.run(SHELL_FUNCTIONS + script + "\n", homeDirectory(machine), where);
         String printed = outcome.out().replace(directory.resolve("backup").toString(), "/mnt/backup");
         for (String name : ports.keySet()) {
-            printed = printed.replace(address(name, 10913), name + ":10913");
+            printed = printed.replace(toLoopbackAddress(name, 10913), name + ":10913");
         }
-        return new Outcome(outcome.code(), printed, "");
+        return new Outcome(outcome.exitCode(), printed, "");
     }
 
     /** Runs a script that must succeed, and returns its output. */
     String run(String machine, String script) throws IOException, InterruptedException {
         Outcome outcome = run(machine, script, script);
-        assertThat(outcome.code())
+        assertThat(outcome.exitCode())
                 .as("%s on %s: %s", script, machine, outcome.out())
                 .isZero();
         return outcome.out();
@@ -137,15 +137,15 @@ final class Machines implements AutoCloseable {
     private Outcome runCli(String machine, List<String> words) {
         List<String> profile = new ArrayList<>();
         if (!words.contains("--endpoints")) {
-            profile.add("--endpoints=" + address(machine, 8081));
+            profile.add("--endpoints=" + toLoopbackAddress(machine, 8081));
         }
         if (!words.contains("--secret-file")) {
             String secret = machine.equals(DEV_MACHINE) ? "argosy-dev/cluster.secret" : "etc/argosy/cluster.secret";
-            profile.add("--secret-file=" + home(machine).resolve(secret));
+            profile.add("--secret-file=" + homeDirectory(machine).resolve(secret));
         }
         List<String> arguments = words.stream()
                 .map(word -> word.equals("backup.key")
-                        ? home(machine).resolve(word).toString()
+                        ? homeDirectory(machine).resolve(word).toString()
                         : localizePathsAndHosts(machine, word))
                 .toList();
         return ExamplesCluster.run(arguments, profile);
@@ -167,14 +167,14 @@ final class Machines implements AutoCloseable {
         if (unit.equals("argosy-namesrv")) {
             return List.of(
                     "namesrv",
-                    "--config=" + translatedFile(machine, "namesrv.yaml"),
-                    "--client.port=" + port(machine, 8081),
-                    "--registration.port=" + port(machine, 8082),
-                    "--ops.port=" + port(machine, 8083));
+                    "--config=" + writeLocalConfigCopy(machine, "namesrv.yaml"),
+                    "--client.port=" + mappedPort(machine, 8081),
+                    "--registration.port=" + mappedPort(machine, 8082),
+                    "--ops.port=" + mappedPort(machine, 8083));
         }
         return List.of(
                 "broker",
-                "--config=" + translatedFile(machine, unit.replace("argosy-broker@", "broker-") + ".yaml"),
+                "--config=" + writeLocalConfigCopy(machine, unit.replace("argosy-broker@", "broker-") + ".yaml"),
                 "--self=" + machine.charAt(machine.length() - 1),
                 "--backup.interval=200ms",
                 "--raft.segmentSize=8MiB",
@@ -186,7 +186,7 @@ final class Machines implements AutoCloseable {
     private Outcome restartDevCluster(String machine, List<String> words) throws IOException {
         stop(machine, "dev");
         List<String> arguments = new ArrayList<>(words);
-        arguments.add("--base-port=" + port(machine, 8081));
+        arguments.add("--base-port=" + mappedPort(machine, 8081));
         Process dev = start(machine, "dev", arguments);
         Path log = directory.resolve(machine + "-dev.log");
         await().atMost(BackupGuidesTest.TIMEOUT)
@@ -207,13 +207,13 @@ final class Machines implements AutoCloseable {
                 "-XX:-BytecodeVerificationRemote",
                 "-Dkeystore.pkcs12.keyPbeIterationCount=1",
                 "-Xmx768m",
-                "-Djava.io.tmpdir=" + home(machine),
+                "-Djava.io.tmpdir=" + homeDirectory(machine),
                 "-cp",
                 System.getProperty("java.class.path"),
                 ArgosyMain.class.getName()));
         command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(home(machine).toFile())
+                .directory(homeDirectory(machine).toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve(name + ".log").toFile());
         builder.environment().keySet().removeIf(variable -> variable.startsWith("ARGOSY_"));
@@ -232,34 +232,35 @@ final class Machines implements AutoCloseable {
     }
 
     /** Writes a copy of a configuration file that lists only existing machines and listens only on loopback. */
-    private Path translatedFile(String machine, String name) throws IOException {
-        String text = Files.readString(home(machine).resolve("etc/argosy").resolve(name));
+    private Path writeLocalConfigCopy(String machine, String name) throws IOException {
+        String text =
+                Files.readString(homeDirectory(machine).resolve("etc/argosy").resolve(name));
         String existing = Pattern.compile(", " + ADDRESS)
                 .matcher(text)
                 .replaceAll(entry -> hasMachine(entry.group(1)) ? "$0" : "");
         return Files.writeString(
-                home(machine).resolve(name),
+                homeDirectory(machine).resolve(name),
                 localizePathsAndHosts(machine, existing).replace("0.0.0.0", "127.0.0.1"));
     }
 
     private String localizePathsAndHosts(String machine, String text) {
         return ADDRESS.matcher(text)
-                .replaceAll(this::address)
+                .replaceAll(this::toLoopbackAddress)
                 .replaceAll(
                         "/etc/argosy|/var/lib/argosy",
-                        Matcher.quoteReplacement(home(machine).toString()) + "$0")
+                        Matcher.quoteReplacement(homeDirectory(machine).toString()) + "$0")
                 .replace("/mnt/backup", directory.resolve("backup").toString());
     }
 
-    private String address(MatchResult found) {
-        return address(found.group(1), found.group(2) == null ? 10911 : Integer.parseInt(found.group(2)));
+    private String toLoopbackAddress(MatchResult found) {
+        return toLoopbackAddress(found.group(1), found.group(2) == null ? 10911 : Integer.parseInt(found.group(2)));
     }
 
-    private String address(String machine, int defaultPort) {
-        return "127.0.0.1:" + port(machine, defaultPort);
+    private String toLoopbackAddress(String machine, int defaultPort) {
+        return "127.0.0.1:" + mappedPort(machine, defaultPort);
     }
 
-    private int port(String machine, int defaultPort) {
+    private int mappedPort(String machine, int defaultPort) {
         var block = ports.get(machine).ports();
         return defaultPort < 10911
                 ? block.namesrv() + defaultPort - 8081

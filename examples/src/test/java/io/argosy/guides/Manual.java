@@ -40,7 +40,7 @@ final class Manual {
         return pages;
     }
 
-    static String englishOf(String chinese) {
+    static String englishPageOf(String chinese) {
         return chinese.replace("_zh.md", ".md").replace("docs/zh/", "docs/");
     }
 }

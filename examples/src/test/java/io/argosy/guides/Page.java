@@ -19,29 +19,29 @@ record Page(String name, List<Block> blocks) {
     /** The folder that the names of pages begin in. */
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-    private static final Pattern FENCE = Pattern.compile("( *)```(\\w*)");
+    private static final Pattern CODE_FENCE = Pattern.compile("( *)```(\\w*)");
     private static final Pattern COMMENT = Pattern.compile(" *<!-- *(.*?) *-->");
-    private static final Pattern MARK_SYNTAX = Pattern.compile("(not run|given|on): (.*\\w.*)");
+    private static final Pattern DIRECTIVE_PATTERN = Pattern.compile("(not run|given|on): (.*\\w.*)");
 
     /** @param keyword the text before the colon */
-    record Mark(String keyword, String text) {
+    record Directive(String keyword, String text) {
 
         boolean isPrecondition() {
             return keyword.equals("given");
         }
 
-        boolean namesMachines() {
+        boolean specifiesTargetMachines() {
             return keyword.equals("on");
         }
 
-        static Mark of(String comment, String where) {
-            Matcher words = MARK_SYNTAX.matcher(comment);
+        static Directive of(String comment, String where) {
+            Matcher words = DIRECTIVE_PATTERN.matcher(comment);
             if (!words.matches()) {
                 throw new IllegalArgumentException(where
                         + ": the comment before it must be 'not run: REASON', 'given: SITUATION' or 'on: MACHINE...', but is: "
                         + comment);
             }
-            return new Mark(words.group(1), words.group(2));
+            return new Directive(words.group(1), words.group(2));
         }
     }
 
@@ -55,19 +55,19 @@ record Page(String name, List<Block> blocks) {
     }
 
     /** @param line of its first line in the page, from 1 */
-    record Block(String page, int line, Kind kind, List<String> lines, Optional<Mark> mark) {
+    record Block(String page, int line, Kind kind, List<String> lines, Optional<Directive> mark) {
 
         boolean shouldRun() {
-            return mark.map(Mark::isPrecondition).orElse(true);
+            return mark.map(Directive::isPrecondition).orElse(true);
         }
 
         Optional<String> precondition() {
-            return mark.filter(Mark::isPrecondition).map(Mark::text);
+            return mark.filter(Directive::isPrecondition).map(Directive::text);
         }
 
         /** Returns the machines on which the reader enters the block, or none if it needs no particular machine. */
         List<String> machines() {
-            return mark.filter(Mark::namesMachines)
+            return mark.filter(Directive::specifiesTargetMachines)
                     .map(on -> List.of(on.text().split(" ")))
                     .orElse(List.of());
         }
@@ -110,7 +110,7 @@ record Page(String name, List<Block> blocks) {
         List<Block> blocks = new ArrayList<>();
         Optional<String> comment = Optional.empty();
         for (int at = 0; at < lines.size(); at++) {
-            Matcher fence = FENCE.matcher(lines.get(at));
+            Matcher fence = CODE_FENCE.matcher(lines.get(at));
             Matcher hidden = COMMENT.matcher(lines.get(at));
             if (hidden.matches()) {
                 comment = Optional.of(hidden.group(1));
@@ -124,9 +124,9 @@ record Page(String name, List<Block> blocks) {
                 }
                 String where = name + ":" + (first + 1);
                 Kind kind = kind(fence.group(2), where);
-                Optional<Mark> mark = comment.map(words -> Mark.of(words, where));
+                Optional<Directive> mark = comment.map(words -> Directive.of(words, where));
                 if (kind == Kind.OUTPUT && mark.isEmpty() && !blocks.isEmpty()) {
-                    mark = blocks.get(blocks.size() - 1).mark().filter(Mark::namesMachines);
+                    mark = blocks.get(blocks.size() - 1).mark().filter(Directive::specifiesTargetMachines);
                 }
                 blocks.add(new Block(name, first + 1, kind, List.copyOf(text), mark));
                 comment = Optional.empty();

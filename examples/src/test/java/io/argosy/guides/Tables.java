@@ -17,18 +17,18 @@ final class Tables {
     private static final Pattern COLUMN_SEPARATOR = Pattern.compile(" {2,}");
     private static final Pattern HEADER_ROW = Pattern.compile(" *[A-Z]{2}[A-Z ]*");
 
-    private final Map<String, Deque<String>> columns = new HashMap<>();
+    private final Map<String, Deque<String>> cellsByColumnTitle = new HashMap<>();
 
-    synchronized void read(String output) {
+    synchronized void parseCommandOutput(String output) {
         List<String> titles = List.of();
         for (String line : output.lines().toList()) {
             List<String> cells = Arrays.asList(COLUMN_SEPARATOR.split(line.strip()));
             if (cells.size() > 1 && HEADER_ROW.matcher(line).matches()) {
                 titles = cells;
-                titles.forEach(title -> columns.put(title, new ArrayDeque<>()));
+                titles.forEach(title -> cellsByColumnTitle.put(title, new ArrayDeque<>()));
             } else if (cells.size() == titles.size()) {
                 for (int i = 0; i < cells.size(); i++) {
-                    columns.get(titles.get(i)).add(cells.get(i));
+                    cellsByColumnTitle.get(titles.get(i)).add(cells.get(i));
                 }
             }
         }
@@ -36,7 +36,7 @@ final class Tables {
 
     /** The word itself, if it is no title, or nothing is left under it. */
     synchronized String resolvePlaceholder(String word) {
-        Deque<String> cells = columns.getOrDefault(word, new ArrayDeque<>());
+        Deque<String> cells = cellsByColumnTitle.getOrDefault(word, new ArrayDeque<>());
         return cells.isEmpty() ? word : cells.remove();
     }
 }

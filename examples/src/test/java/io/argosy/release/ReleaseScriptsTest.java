@@ -116,9 +116,9 @@ final class ReleaseScriptsTest {
         write("unpacked/a-maven.zip/io/argosy-client-1.2.3.jar", "shaded");
         write("unpacked/a-maven.zip/io/argosy-client-1.2.3-sources.jar", "sources");
 
-        Result result = sbom();
+        Result result = generateSbom();
 
-        assertThat(result.code()).as(result.output()).isZero();
+        assertThat(result.exitCode()).as(result.output()).isZero();
         JsonNode sbom = new ObjectMapper().readTree(result.output());
         assertThat(sbom.get("components").findValuesAsText("bom-ref")).containsExactly("plain", "shaded", "native");
         assertThat(sbom.at("/components/0/hashes/0/content").asText())
@@ -135,7 +135,7 @@ final class ReleaseScriptsTest {
         write("unpacked/a.deb/lib/spring-7.jar", "");
         write("unpacked/a.deb/lib/spring-6.jar", "");
 
-        assertThat(sbom())
+        assertThat(generateSbom())
                 .isEqualTo(new Result(1, "release: the SBOM would omit these jars:\n  a.deb/lib/spring-6.jar\n"));
     }
 
@@ -150,7 +150,7 @@ final class ReleaseScriptsTest {
                 }
                 """;
         List<String> command = new ArrayList<>(
-                List.of(assumeTool("perl"), "-e", printRestartedServices, "dbus.service", "cron.service"));
+                List.of(assumeToolInstalled("perl"), "-e", printRestartedServices, "dbus.service", "cron.service"));
         command.addAll(files("packaging/src/systemd"));
 
         assertThat(run(ROOT, command)).isEqualTo(new Result(0, "cron.service"));
@@ -158,8 +158,8 @@ final class ReleaseScriptsTest {
 
     @Test
     void actionlintAcceptsTheWorkflows() throws Exception {
-        List<String> command =
-                new ArrayList<>(List.of(assumeTool("actionlint"), "-shellcheck", assumeTool("shellcheck")));
+        List<String> command = new ArrayList<>(
+                List.of(assumeToolInstalled("actionlint"), "-shellcheck", assumeToolInstalled("shellcheck")));
         command.addAll(files(".github/workflows"));
 
         assertThat(run(ROOT, command)).isEqualTo(new Result(0, ""));
@@ -167,7 +167,7 @@ final class ReleaseScriptsTest {
 
     @Test
     void shellcheckAcceptsTheReleaseScripts() throws Exception {
-        List<String> command = new ArrayList<>(List.of(assumeTool("shellcheck"), "scripts/release.sh"));
+        List<String> command = new ArrayList<>(List.of(assumeToolInstalled("shellcheck"), "scripts/release.sh"));
         command.addAll(files("packaging/release"));
 
         assertThat(run(ROOT, command)).isEqualTo(new Result(0, ""));
@@ -175,7 +175,7 @@ final class ReleaseScriptsTest {
 
     private static void assertRejected(Result result, String reason) {
         assertThat(result.output()).contains(reason);
-        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.exitCode()).isEqualTo(2);
     }
 
     private void commitProject(String changelog) throws Exception {
@@ -193,18 +193,18 @@ final class ReleaseScriptsTest {
         return run(directory, command);
     }
 
-    private Result sbom() throws Exception {
-        assumeTool("jq");
+    private Result generateSbom() throws Exception {
+        assumeToolInstalled("jq");
         write("bom.json", MAVEN_BOM);
         return run(directory, List.of(ROOT.resolve("packaging/release/sbom.sh").toString(), "unpacked", "bom.json"));
     }
 
     private void git(String... arguments) throws Exception {
         List<String> command = new ArrayList<>(
-                List.of(assumeTool("git"), "-c", "user.name=Test", "-c", "user.email=test@example.com"));
+                List.of(assumeToolInstalled("git"), "-c", "user.name=Test", "-c", "user.email=test@example.com"));
         command.addAll(List.of(arguments));
         Result result = run(directory, command);
-        assertThat(result.code()).as(result.output()).isZero();
+        assertThat(result.exitCode()).as(result.output()).isZero();
     }
 
     private void write(String name, String content) throws IOException {
@@ -220,7 +220,7 @@ final class ReleaseScriptsTest {
     }
 
     /** Returns the path of a program, or skips the test if the program is not installed. */
-    private static String assumeTool(String name) {
+    private static String assumeToolInstalled(String name) {
         List<Path> found = Stream.concat(
                         Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                                 .map(Path::of),
@@ -245,5 +245,5 @@ final class ReleaseScriptsTest {
         return new Result(process.waitFor(), output);
     }
 
-    private record Result(int code, String output) {}
+    private record Result(int exitCode, String output) {}
 }

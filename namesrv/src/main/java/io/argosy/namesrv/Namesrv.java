@@ -46,7 +46,7 @@ public final class Namesrv implements AutoCloseable {
     private static final int REGISTRATION_BYTES_MAX = 64 << 20;
 
     /** Estimated heap bytes per client connection. Connections account for most of a name server's heap. */
-    private static final int CONNECTION_BYTES = 12 << 10;
+    private static final int HEAP_BYTES_PER_CONNECTION = 12 << 10;
 
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -87,35 +87,35 @@ public final class Namesrv implements AutoCloseable {
                 ? OptionalLong.empty()
                 : OptionalLong.of(nanoClock.getAsLong());
         RouteTable table = new RouteTable(config.routeExpiry(), startNanos);
-        metrics.gauge(
-                "argosy.namesrv.groups", "Broker groups that have a route (name server only)", table::groupsWithRoutes);
-        metrics.gauge(
+        metrics.registerGauge(
+                "argosy.namesrv.groups", "Broker groups that have a route (name server only)", table::liveGroupCount);
+        metrics.registerGauge(
                 "argosy.namesrv.refused",
                 "Replicas whose registration is rejected because another broker group or process uses their name"
                         + " (name server only)",
                 () -> table.rejected().size());
-        ClientLimits limits = ClientLimits.ofProcess(CONNECTION_BYTES);
-        limits.registerGauges(metrics::gauge);
+        ClientLimits limits = ClientLimits.ofProcess(HEAP_BYTES_PER_CONNECTION);
+        limits.registerGauges(metrics::registerGauge);
         InstantSource clock = InstantSource.system();
         SecurityFiles files = SecurityFiles.read(config, clock);
         ClientPortTls tls = files.tls;
-        tls.registerGauges(metrics::gauge, clock);
-        files.credentials.registerGauges(metrics::gauge);
+        tls.registerGauges(metrics::registerGauge, clock);
+        files.credentials.registerGauges(metrics::registerGauge);
         Runnable looks = () -> {
-            limits.enforce();
+            limits.closeExcessConnections();
             tls.reload();
             files.credentials.reload();
         };
         scheduleChecks(config, table, looks, nanoClock, lifecycle);
         var registrations = new RegistrationService(table, nanoClock, () -> tls.describe(clock.instant()));
         var authenticator = new PeerAuthenticator(files.credentials, files.random, nanoClock);
-        Server registration = startRegistration(config, authenticator, registrations, table, lifecycle);
+        Server registration = startRegistrationServer(config, authenticator, registrations, table, lifecycle);
         NameServerClientListener clients = startClientListener(config, limits, tls, table, clock, nanoClock, lifecycle);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
         readiness.markStarted();
         Namesrv started = new Namesrv(
                 lifecycle,
-                config.client().withPort(clients.port()),
+                config.clientAddress().withPort(clients.port()),
                 config.registrationAddress().withPort(registration.getPort()),
                 config.opsAddress().withPort(ops.port()));
         log.info(
@@ -142,14 +142,14 @@ public final class Namesrv implements AutoCloseable {
         var unused = timer.scheduleWithFixedDelay(task, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
-    private static Server startRegistration(
+    private static Server startRegistrationServer(
             NamesrvConfig config,
             PeerAuthenticator authenticator,
             RegistrationService registrations,
             RouteTable table,
             ComponentLifecycle lifecycle) {
         NettyServerBuilder builder =
-                PeerEndpoints.listener(config.registrationAddress().resolve(), REGISTRATION_BYTES_MAX);
+                PeerEndpoints.serverBuilder(config.registrationAddress().resolve(), REGISTRATION_BYTES_MAX);
         authenticator.secureListener(builder);
         builder.addService(registrations);
         builder.addService(new RoutesService(table));
@@ -174,7 +174,7 @@ public final class Namesrv implements AutoCloseable {
             return lifecycle.add(
                     "client",
                     NameServerClientListener.start(
-                            config.client().resolve(),
+                            config.clientAddress().resolve(),
                             tls,
                             limits,
                             new RouteTableSource(table),
@@ -185,7 +185,7 @@ public final class Namesrv implements AutoCloseable {
                             clock,
                             nanoClock));
         } catch (IOException e) {
-            throw ServerStartException.cannotListen("client", config.client(), e);
+            throw ServerStartException.cannotListen("client", config.clientAddress(), e);
         }
     }
 
@@ -211,16 +211,16 @@ public final class Namesrv implements AutoCloseable {
         }
 
         private static PeerCredentials credentials(NamesrvConfig config, SecureRandom random) {
-            ClusterSecret secret = secret(config.secretFile());
+            ClusterSecret secret = readClusterSecret(config.secretFile());
             try {
                 return PeerCredentials.of(
-                        secret, config.tls().peerFiles(), config.tls().peers(), random);
+                        secret, config.tls().peerFiles(), config.tls().peerTlsUse(), random);
             } catch (IOException | GeneralSecurityException e) {
                 throw ServerStartException.badFile("certificate, key and CA for other servers", e);
             }
         }
 
-        private static ClusterSecret secret(Path file) {
+        private static ClusterSecret readClusterSecret(Path file) {
             try {
                 return ClusterSecret.load(file);
             } catch (IOException | IllegalArgumentException e) {

@@ -15,7 +15,7 @@ import java.util.List;
 /**
  * Settings of a name server.
  *
- * @param client the listen address for clients
+ * @param clientAddress the listen address for clients
  * @param registrationAddress the listen address for broker registration
  * @param opsAddress the listen address of the metrics and health endpoints
  * @param secretFile the file that contains the cluster secret
@@ -25,7 +25,7 @@ import java.util.List;
  * @param remotingEnabled whether the client port also accepts the remoting protocol
  */
 public record NamesrvConfig(
-        HostPort client,
+        HostPort clientAddress,
         HostPort registrationAddress,
         HostPort opsAddress,
         Path secretFile,
@@ -35,7 +35,7 @@ public record NamesrvConfig(
         boolean remotingEnabled) {
 
     static final Duration SCAN_INTERVAL_DEFAULT = Duration.ofSeconds(10);
-    static final Duration EXPIRY_DEFAULT = Duration.ofMinutes(2);
+    static final Duration ROUTE_EXPIRY_DEFAULT = Duration.ofMinutes(2);
 
     static final ConfigKey<Integer> CLIENT_PORT =
             ConfigKey.of("client.port", ServerConfigKeys.PORT, 8081, "Port for clients; 0 selects a free port");
@@ -53,7 +53,7 @@ public record NamesrvConfig(
     static final ConfigKey<Duration> ROUTE_EXPIRY = ConfigKey.of(
             "routes.expiry",
             ConfigValueType.duration(Duration.ofSeconds(3), Duration.ofDays(1)),
-            EXPIRY_DEFAULT,
+            ROUTE_EXPIRY_DEFAULT,
             "Time without a heartbeat after which a broker is removed from the routes. A short time drops"
                     + " routes during pauses; a long time keeps routes to failed brokers");
 
@@ -63,14 +63,14 @@ public record NamesrvConfig(
             ServerConfigKeys.CLIENT_TLS_CERTIFICATE,
             ServerConfigKeys.CLIENT_TLS_KEY,
             ServerConfigKeys.CLIENT_TLS,
-            ServerConfigKeys.CLIENT_TLS_USERS,
+            ServerConfigKeys.CLIENT_TLS_USER_CA,
             ServerConfigKeys.CLIENT_REMOTING,
             REGISTRATION_HOST,
             REGISTRATION_PORT,
             ServerConfigKeys.PEER_TLS,
             ServerConfigKeys.PEER_TLS_CERTIFICATE,
             ServerConfigKeys.PEER_TLS_KEY,
-            ServerConfigKeys.PEER_TLS_AUTHORITY,
+            ServerConfigKeys.PEER_TLS_CA,
             ServerConfigKeys.OPS_HOST,
             OPS_PORT,
             ServerConfigKeys.SECRET_FILE,
@@ -108,6 +108,6 @@ public record NamesrvConfig(
         HostPort anyPort = new HostPort("127.0.0.1", 0);
         ServerTlsConfig tls = ServerTlsConfig.DEFAULT;
         return new NamesrvConfig(
-                anyPort, anyPort, anyPort, secretFile, SCAN_INTERVAL_DEFAULT, EXPIRY_DEFAULT, tls, true);
+                anyPort, anyPort, anyPort, secretFile, SCAN_INTERVAL_DEFAULT, ROUTE_EXPIRY_DEFAULT, tls, true);
     }
 }

@@ -51,8 +51,8 @@ final class NamesrvConfigTest {
     @Test
     void everyKeyIsDocumented() throws Exception {
         String document = Files.readString(DOCUMENT);
-        String expected =
-                ConfigDocsGenerator.withSection(document, "namesrv", ConfigDocsGenerator.markdown(NamesrvConfig.KEYS));
+        String expected = ConfigDocsGenerator.withSection(
+                document, "namesrv", ConfigDocsGenerator.renderMarkdown(NamesrvConfig.KEYS));
         if (Boolean.getBoolean("docs.rewrite")) {
             Files.writeString(DOCUMENT, expected);
         } else {

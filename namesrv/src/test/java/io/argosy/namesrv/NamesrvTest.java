@@ -51,7 +51,7 @@ final class NamesrvTest {
         try (Namesrv first = Namesrv.start(NamesrvConfig.local(secretFile()))) {
             NamesrvConfig local = NamesrvConfig.local(secretFile());
             NamesrvConfig clash = new NamesrvConfig(
-                    local.client(),
+                    local.clientAddress(),
                     first.registrationAddress(),
                     local.opsAddress(),
                     local.secretFile(),
@@ -100,7 +100,7 @@ final class NamesrvTest {
     private NamesrvConfig configWithTls(Path certificate, Path key) throws Exception {
         NamesrvConfig local = NamesrvConfig.local(secretFile());
         return new NamesrvConfig(
-                local.client(),
+                local.clientAddress(),
                 local.registrationAddress(),
                 local.opsAddress(),
                 local.secretFile(),

@@ -95,7 +95,7 @@ public final class LogEntry {
      * entry that came from the disk or the network may be a small slice of a large buffer, and would keep that whole
      * buffer in memory.
      */
-    public LogEntry detached() {
+    public LogEntry withUnsharedPayload() {
         if (payload.hasArray() && payload.array().length / 2 <= payload.remaining()) {
             return this;
         }

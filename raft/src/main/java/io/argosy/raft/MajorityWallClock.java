@@ -36,8 +36,8 @@ public final class MajorityWallClock implements InstantSource {
      */
     private static final long JUMP_THRESHOLD_MILLIS = 1_000;
 
-    private static final long DRIFT_MILLIS = 100;
-    private static final long HOLDS_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long DRIFT_TOLERANCE_MILLIS = 100;
+    private static final long JUMP_CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(30);
     /**
      * The maximum round-trip time of a request for another replica's time. Slower responses are ignored, because the
      * reported time is only accurate to half the round-trip time.
@@ -49,16 +49,16 @@ public final class MajorityWallClock implements InstantSource {
      * How long the local clock must differ from the other replicas' clocks before a warning is logged. The delay avoids
      * a false alarm after the machine resumes from suspension, when its readings of the other clocks are briefly stale.
      */
-    private static final long LOG_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long SKEW_WARNING_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * The offset that converts this process's monotonic clock to the wall-clock time of the Raft group.
      *
      * @param fromPeers whether the offset comes from the other replicas, because the local wall clock is wrong
-     * @param jumpedNanos when the local wall clock jumped, if the other replicas have not yet confirmed or overruled
+     * @param unconfirmedJumpSinceNanos when the local wall clock jumped, if the other replicas have not yet confirmed or overruled
      *     the jump
      */
-    private record ClockOffset(long offsetMillis, boolean fromPeers, OptionalLong jumpedNanos) {
+    private record ClockOffset(long offsetMillis, boolean fromPeers, OptionalLong unconfirmedJumpSinceNanos) {
         static ClockOffset local(long offsetMillis) {
             return new ClockOffset(offsetMillis, false, OptionalLong.empty());
         }
@@ -69,9 +69,9 @@ public final class MajorityWallClock implements InstantSource {
      *
      * @param aheadMillis how far the local clock is ahead of the majority, or of the only responding peer; negative if
      *     it is behind
-     * @param replicas the number of replicas compared, including this one
+     * @param comparedReplicaCount the number of replicas compared, including this one
      */
-    public record ClockSkew(long aheadMillis, int replicas) {
+    public record ClockSkew(long aheadMillis, int comparedReplicaCount) {
 
         public boolean isSkewed() {
             return Math.abs(aheadMillis) > SKEW_MILLIS_MAX;
@@ -79,7 +79,7 @@ public final class MajorityWallClock implements InstantSource {
 
         /** Returns whether at least three clocks were compared, which is necessary to tell which one is wrong. */
         public boolean hasEnoughSamples() {
-            return replicas > 2;
+            return comparedReplicaCount > 2;
         }
     }
 
@@ -95,18 +95,18 @@ public final class MajorityWallClock implements InstantSource {
     private volatile boolean comparedWithPeers;
 
     /** The total that tests have passed to {@link #advance}. Written only under this object's monitor. */
-    private volatile long advancedMillis;
+    private volatile long testAdvanceMillis;
 
     // The latest clock reading from each other replica. Guarded by this.
     private final Map<ReplicaId, ClockSample> samples = new HashMap<>();
     /**
-     * A past value of the Raft group's time that was passed to {@link #recordPastTime}, stored as an offset from the
+     * A past value of the Raft group's time that was passed to {@link #recordLastKnownTime}, stored as an offset from the
      * monotonic clock. If two replicas' clocks disagree at startup, the clock closer to this value is trusted.
      */
-    private OptionalLong pastTimeOffset = OptionalLong.empty();
+    private OptionalLong lastKnownTimeOffset = OptionalLong.empty();
 
-    private long pastTimeNanos;
-    private OptionalLong wrongSinceNanos = OptionalLong.empty();
+    private long lastKnownTimeRecordedNanos;
+    private OptionalLong skewedSinceNanos = OptionalLong.empty();
     private boolean skewLogged;
 
     /**
@@ -136,7 +136,7 @@ public final class MajorityWallClock implements InstantSource {
 
     @Override
     public long millis() {
-        return agreedMillis() + advancedMillis;
+        return agreedMillis() + testAdvanceMillis;
     }
 
     /**
@@ -145,7 +145,7 @@ public final class MajorityWallClock implements InstantSource {
      * simultaneous.
      */
     public synchronized void advance(Duration time) {
-        advancedMillis = Math.addExact(advancedMillis, time.toMillis());
+        testAdvanceMillis = Math.addExact(testAdvanceMillis, time.toMillis());
     }
 
     private long agreedMillis() {
@@ -158,15 +158,15 @@ public final class MajorityWallClock implements InstantSource {
             if (now.fromPeers) {
                 return expected;
             }
-            if (off <= DRIFT_MILLIS && now.jumpedNanos.isEmpty()) {
+            if (off <= DRIFT_TOLERANCE_MILLIS && now.unconfirmedJumpSinceNanos.isEmpty()) {
                 return told;
             }
             ClockOffset next;
             if (off <= JUMP_THRESHOLD_MILLIS) {
                 next = ClockOffset.local(told - monotonicMillis(nanos));
-            } else if (now.jumpedNanos.isEmpty()) {
+            } else if (now.unconfirmedJumpSinceNanos.isEmpty()) {
                 next = new ClockOffset(now.offsetMillis, false, OptionalLong.of(nanos));
-            } else if (nanos - now.jumpedNanos.getAsLong() < HOLDS_NANOS) {
+            } else if (nanos - now.unconfirmedJumpSinceNanos.getAsLong() < JUMP_CONFIRMATION_NANOS) {
                 return expected;
             } else {
                 next = ClockOffset.local(told - monotonicMillis(nanos));
@@ -210,9 +210,9 @@ public final class MajorityWallClock implements InstantSource {
      * Supplies a past value of the Raft group's time. If two replicas' clocks disagree at startup, the clock closer to
      * this value is trusted.
      */
-    public synchronized void recordPastTime(long millis) {
-        pastTimeNanos = nanoClock.getAsLong();
-        pastTimeOffset = OptionalLong.of(millis - advancedMillis - monotonicMillis(pastTimeNanos));
+    public synchronized void recordLastKnownTime(long millis) {
+        lastKnownTimeRecordedNanos = nanoClock.getAsLong();
+        lastKnownTimeOffset = OptionalLong.of(millis - testAdvanceMillis - monotonicMillis(lastKnownTimeRecordedNanos));
     }
 
     /**
@@ -254,9 +254,9 @@ public final class MajorityWallClock implements InstantSource {
         // If the replicas' clocks have no clear majority, trust the clock that is closest to a reference time. The
         // reference is the past group time that remember() supplied, if that call was recent. Otherwise it is the time
         // that this replica has been using so far.
-        boolean isNews = nanos - pastTimeNanos <= HOLDS_NANOS;
-        long soFar = isNews ? pastTimeOffset.orElse(now.offsetMillis) : now.offsetMillis;
-        pastTimeOffset = OptionalLong.empty();
+        boolean isNews = nanos - lastKnownTimeRecordedNanos <= JUMP_CONFIRMATION_NANOS;
+        long soFar = isNews ? lastKnownTimeOffset.orElse(now.offsetMillis) : now.offsetMillis;
+        lastKnownTimeOffset = OptionalLong.empty();
         long low = offsets[(offsets.length - 1) / 2];
         long high = offsets[offsets.length / 2];
         long most = Math.abs(low - soFar) <= Math.abs(high - soFar) ? low : high;
@@ -278,11 +278,11 @@ public final class MajorityWallClock implements InstantSource {
             if (skewLogged) {
                 log.info("this machine's clock agrees with those of the other replicas again");
             }
-            wrongSinceNanos = OptionalLong.empty();
+            skewedSinceNanos = OptionalLong.empty();
             skewLogged = false;
-        } else if (wrongSinceNanos.isEmpty()) {
-            wrongSinceNanos = OptionalLong.of(nanos);
-        } else if (!skewLogged && nanos - wrongSinceNanos.getAsLong() >= LOG_DELAY_NANOS) {
+        } else if (skewedSinceNanos.isEmpty()) {
+            skewedSinceNanos = OptionalLong.of(nanos);
+        } else if (!skewLogged && nanos - skewedSinceNanos.getAsLong() >= SKEW_WARNING_DELAY_NANOS) {
             skewLogged = true;
             log.warn(
                     "{}: correct the clock and enable time synchronization aheadMillis={} replicas={}",
@@ -291,7 +291,7 @@ public final class MajorityWallClock implements InstantSource {
                             : "this machine's clock differs from that of the only reachable replica, so one of the two"
                                     + " is wrong",
                     skew.aheadMillis,
-                    skew.replicas);
+                    skew.comparedReplicaCount);
         }
     }
 }

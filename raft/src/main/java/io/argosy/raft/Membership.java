@@ -38,10 +38,10 @@ public record Membership(
      * The encoding version that marks a Raft group with asynchronous flush (entries are acknowledged before fsync). The
      * layout is the same as in version 2.
      */
-    private static final byte VERSION_ASYNC = 3;
+    private static final byte VERSION_WITH_ASYNC_FLUSH = 3;
 
-    private static final int RETIRED_BYTES = (ReplicaId.MAX + 1) / 8;
-    private static final int FIXED_BYTES = 1 + 16 + RETIRED_BYTES + 2 + 2;
+    private static final int RETIRED_ID_BYTES = (ReplicaId.MAX + 1) / 8;
+    private static final int FIXED_BYTES = 1 + 16 + RETIRED_ID_BYTES + 2 + 2;
     private static final int MEMBER_BYTES = 2 + 16 + 1 + 2 + 2;
 
     public Membership {
@@ -60,7 +60,8 @@ public record Membership(
                     throw new IllegalArgumentException("replica id " + member.id() + " twice in voters " + voters
                             + ", learners " + learners + ", retired " + retiredIds);
                 }
-                sizeBytes += MEMBER_BYTES + utf8(member.peerAddress()).length + utf8(member.services()).length;
+                sizeBytes +=
+                        MEMBER_BYTES + utf8(member.peerAddress()).length + utf8(member.applicationMetadata()).length;
             }
         }
         if (sizeBytes > ENCODED_BYTES_MAX) {
@@ -79,11 +80,11 @@ public record Membership(
         this(groupUuid, voters, learners, retired, FlushMode.FSYNC);
     }
 
-    public Membership withFlush(FlushMode newFlush) {
+    public Membership withFlushMode(FlushMode newFlush) {
         return new Membership(groupUuid, voters, learners, retiredIds, newFlush);
     }
 
-    public boolean isAsync() {
+    public boolean usesAsyncFlush() {
         return flush == FlushMode.ASYNC;
     }
 
@@ -168,12 +169,12 @@ public record Membership(
      */
     public ByteBuffer encode() {
         ByteBuffer out = ByteBuffer.allocate(ENCODED_BYTES_MAX);
-        out.put(isAsync() ? VERSION_ASYNC : VERSION)
+        out.put(usesAsyncFlush() ? VERSION_WITH_ASYNC_FLUSH : VERSION)
                 .putLong(groupUuid.getMostSignificantBits())
                 .putLong(groupUuid.getLeastSignificantBits());
         BitSet bits = new BitSet();
         retiredIds.forEach(id -> bits.set(id.value()));
-        out.put(bits.toByteArray()).position(1 + 16 + RETIRED_BYTES);
+        out.put(bits.toByteArray()).position(1 + 16 + RETIRED_ID_BYTES);
         out.putShort((short) voters.size()).putShort((short) learners.size());
         voters.forEach(member -> encode(member, out));
         learners.forEach(member -> encode(member, out));
@@ -182,7 +183,7 @@ public record Membership(
 
     private static void encode(RaftMember member, ByteBuffer out) {
         byte[] peerAddress = utf8(member.peerAddress());
-        byte[] services = utf8(member.services());
+        byte[] services = utf8(member.applicationMetadata());
         out.putShort((short) member.id().value())
                 .putLong(member.storeUuid().getMostSignificantBits())
                 .putLong(member.storeUuid().getLeastSignificantBits())
@@ -201,12 +202,12 @@ public record Membership(
     public static Membership decode(ByteBuffer source) {
         ByteBuffer in = source.duplicate();
         byte version = in.remaining() < FIXED_BYTES ? 0 : in.get();
-        if (version != VERSION && version != VERSION_ASYNC) {
+        if (version != VERSION && version != VERSION_WITH_ASYNC_FLUSH) {
             throw new IllegalArgumentException("not a membership: " + source);
         }
         try {
             UUID group = new UUID(in.getLong(), in.getLong());
-            byte[] bits = new byte[RETIRED_BYTES];
+            byte[] bits = new byte[RETIRED_ID_BYTES];
             in.get(bits);
             List<ReplicaId> retired =
                     BitSet.valueOf(bits).stream().mapToObj(ReplicaId::new).toList();
@@ -217,7 +218,7 @@ public record Membership(
             if (in.hasRemaining()) {
                 throw new IllegalArgumentException(in.remaining() + " bytes after a membership");
             }
-            FlushMode flush = version == VERSION_ASYNC ? FlushMode.ASYNC : FlushMode.FSYNC;
+            FlushMode flush = version == VERSION_WITH_ASYNC_FLUSH ? FlushMode.ASYNC : FlushMode.FSYNC;
             return new Membership(group, voters, learners, retired, flush);
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("truncated membership record: " + source, e);

@@ -57,7 +57,7 @@ public record RaftConfig(
          * depose the leader. They stay below the 2.5 s for which a broker lets a request wait for a new leader. A
          * single replica cannot be deposed, so it gets the default timing and starts sooner.
          */
-        public static ElectionTiming relaxed(int replicas) {
+        public static ElectionTiming withLongTestTimeouts(int replicas) {
             return replicas == 1
                     ? DEFAULT
                     : new ElectionTiming(
@@ -80,7 +80,7 @@ public record RaftConfig(
      * Memory, batch and rate limits.
      *
      * @param batchBytesMax the maximum size of an append to the disk or to a peer; 1 MiB by default
-     * @param windowBytes the maximum bytes in flight to one peer; 8 MiB by default
+     * @param inflightBytesMax the maximum bytes in flight to one peer; 8 MiB by default
      * @param uncommittedBytesMax the uncommitted bytes above which proposals are rejected as busy; 256 MiB by default
      * @param tailCacheBytes the size of the cache that keeps the newest entries for about a second, for followers and
      *     consumers; 32 MiB by default
@@ -90,7 +90,7 @@ public record RaftConfig(
      */
     public record ReplicationLimits(
             int batchBytesMax,
-            int windowBytes,
+            int inflightBytesMax,
             long uncommittedBytesMax,
             long tailCacheBytes,
             int readerThreads,

@@ -8,10 +8,10 @@ import java.util.UUID;
  *
  * @param peerAddress the host:port at which other replicas reach this member. Empty for the initial members, whose
  *     addresses are in every replica's configuration. An address in a replica's own configuration takes precedence (D5)
- * @param services metadata about the replica for the application; opaque to Raft
+ * @param applicationMetadata metadata about the replica for the application; opaque to Raft
  * @param priority the leader priority, 0 to 255, where higher is preferred; {@link #PRIORITY_DEFAULT} by default
  */
-public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, String services, int priority) {
+public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, String applicationMetadata, int priority) {
 
     public static final int PRIORITY_DEFAULT = 100;
     public static final int PRIORITY_MAX = 255;
@@ -35,7 +35,7 @@ public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, Strin
     }
 
     public RaftMember withPriority(int newPriority) {
-        return new RaftMember(id, storeUuid, peerAddress, services, newPriority);
+        return new RaftMember(id, storeUuid, peerAddress, applicationMetadata, newPriority);
     }
 
     @Override

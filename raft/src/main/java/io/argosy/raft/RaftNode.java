@@ -83,7 +83,7 @@ public interface RaftNode extends AutoCloseable {
          * assigned to this group. Safe to retry.
          *
          * @param peerAddress the host:port; an address for this ID in the local configuration takes precedence (D5)
-         * @param services see {@link RaftMember#services()}
+         * @param services see {@link RaftMember#applicationMetadata()}
          */
         CompletableFuture<RaftAdminResult> addLearner(ReplicaId id, String peerAddress, String services);
 
@@ -117,7 +117,7 @@ public interface RaftNode extends AutoCloseable {
          * Returns the index up to which the log must be trimmed to free the given number of bytes. The result is
          * accurate to within one segment. May be called from any thread and does no disk I/O.
          */
-        long indexAfterBytes(long bytes);
+        long trimIndexToFreeBytes(long bytes);
 
         /**
          * Returns the term of a committed entry, or 0 for index 0. A replica's reader also knows the term of the entry
@@ -138,7 +138,7 @@ public interface RaftNode extends AutoCloseable {
         /**
          * Reads consecutive entries on a background thread pool: at least one entry, and otherwise up to
          * {@code bytesMax} bytes. Entries read from the disk share a buffer that may be much larger than they are, so
-         * use {@link LogEntry#detached} to keep one.
+         * use {@link LogEntry#withUnsharedPayload} to keep one.
          *
          * @return a future that fails with {@link CorruptEntryException} if the first entry is corrupt on this disk,
          *     and with {@link TrimmedException} if it was trimmed

@@ -10,7 +10,7 @@ import java.util.UUID;
  * @param groupUuid empty while this replica's data directory belongs to no group
  * @param membership the membership in effect on this replica, whether committed or not
  * @param nonMember whether this replica has found a group in which it is not a voter, and is waiting to be added
- * @param spareBytes the size of trimmed log files that are kept for reuse. They count as free space, because they are
+ * @param spareSegmentBytes the size of trimmed log files that are kept for reuse. They count as free space, because they are
  *     deleted before any write is rejected
  * @param diskFull whether new entries do not fit, because the disk is full or the log has reached its maximum size
  * @param backfilling whether the replica is fetching entries below {@code firstIndex} that the state machine still
@@ -35,7 +35,7 @@ public record RaftStatus(
         long commitIndex,
         long appliedIndex,
         long logBytes,
-        long spareBytes,
+        long spareSegmentBytes,
         List<PeerStatus> peers,
         List<CorruptRange> corruptRanges,
         boolean diskSlow,

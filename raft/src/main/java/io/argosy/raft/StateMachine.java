@@ -70,7 +70,7 @@ public interface StateMachine {
     }
 
     /** Returns the approximate size of the durable state's files. May be called from any thread. */
-    default long durableBytes() {
+    default long sizeOnDiskBytes() {
         return 0;
     }
 
@@ -80,7 +80,7 @@ public interface StateMachine {
      * @param name the name of the previously verified file, or empty to start with the first file
      * @return the result, or empty if there are no more files
      */
-    default Optional<CheckedFile> checkFileAfter(String name) {
+    default Optional<CheckedFile> verifyNextStateFile(String name) {
         return Optional.empty();
     }
 
@@ -95,7 +95,7 @@ public interface StateMachine {
      * Called when this replica gains or loses leadership. Runs on whichever thread is executing the Raft event loop,
      * and must not block.
      */
-    default void roleChanged(RoleChange change) {}
+    default void onRoleChanged(RoleChange change) {}
 
     /**
      * Thrown when entries cannot be applied because the state machine's disk is full. No data is lost, and the same

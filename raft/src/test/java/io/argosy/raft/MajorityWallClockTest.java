@@ -17,9 +17,9 @@ class MajorityWallClockTest {
     private static final long DAY = 24 * HOUR;
 
     /** The right time. */
-    private long now = 1_000_000_000;
+    private long nowMillis = 1_000_000_000;
 
-    private long nanos = -50;
+    private long monotonicNanos = -50;
     private long localSkewMillis;
     private MajorityWallClock clock = newClock();
 
@@ -27,33 +27,34 @@ class MajorityWallClockTest {
     private final Map<Integer, Long> skewMillisByPeer = new HashMap<>();
 
     private MajorityWallClock newClock() {
-        return new MajorityWallClock(() -> Instant.ofEpochMilli(now + localSkewMillis), () -> nanos);
+        return new MajorityWallClock(() -> Instant.ofEpochMilli(nowMillis + localSkewMillis), () -> monotonicNanos);
     }
 
     /** In steps of a second, as replicas ask each other. */
     private void advanceTime(long millis) {
         for (long left = millis; left > 0; left -= 1_000) {
-            now += Math.min(left, 1_000);
-            nanos += TimeUnit.MILLISECONDS.toNanos(Math.min(left, 1_000));
+            nowMillis += Math.min(left, 1_000);
+            monotonicNanos += TimeUnit.MILLISECONDS.toNanos(Math.min(left, 1_000));
             clock.compareWithPeers();
             samplePeers();
         }
     }
 
     private void samplePeers() {
-        skewMillisByPeer.forEach((id, ahead) -> clock.recordSample(new ReplicaId(id), now + ahead, nanos, nanos));
+        skewMillisByPeer.forEach((id, ahead) ->
+                clock.recordSample(new ReplicaId(id), nowMillis + ahead, monotonicNanos, monotonicNanos));
     }
 
     @Test
-    void advancedTimeAppliesImmediatelyWithoutSkew() {
+    void manualClockAdvanceAppliesImmediatelyAndIsNotTreatedAsSkew() {
         skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
 
         clock.advance(Duration.ofMillis(DAY));
-        assertThat(clock.millis()).isEqualTo(now + DAY);
+        assertThat(clock.millis()).isEqualTo(nowMillis + DAY);
         advanceTime(40_000);
 
-        assertThat(clock.millis()).isEqualTo(now + DAY);
-        assertThat(clock.localMillis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis + DAY);
+        assertThat(clock.localMillis()).isEqualTo(nowMillis);
         assertThat(clock.skew().isSkewed()).isFalse();
     }
 
@@ -62,22 +63,22 @@ class MajorityWallClockTest {
         for (long jump : new long[] {HOUR, -HOUR}) {
             advanceTime(10);
             localSkewMillis = jump;
-            assertThat(clock.millis()).isBetween(now - 1, now);
+            assertThat(clock.millis()).isBetween(nowMillis - 1, nowMillis);
             advanceTime(20_000);
-            assertThat(clock.millis()).isBetween(now - 1, now);
+            assertThat(clock.millis()).isBetween(nowMillis - 1, nowMillis);
             localSkewMillis = 0;
-            assertThat(clock.instant()).isEqualTo(Instant.ofEpochMilli(now));
+            assertThat(clock.instant()).isEqualTo(Instant.ofEpochMilli(nowMillis));
         }
     }
 
     @Test
     void singleReplicaFollowsAClockChangeAfterThirtySeconds() {
         localSkewMillis = HOUR;
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
         advanceTime(30_000);
-        assertThat(clock.millis()).isEqualTo(now + HOUR);
+        assertThat(clock.millis()).isEqualTo(nowMillis + HOUR);
         advanceTime(5);
-        assertThat(clock.millis()).isEqualTo(now + HOUR);
+        assertThat(clock.millis()).isEqualTo(nowMillis + HOUR);
         assertThat(clock.isSkewed()).isFalse();
     }
 
@@ -87,7 +88,7 @@ class MajorityWallClockTest {
         for (int i = 0; i < 10; i++) {
             advanceTime(1_000);
             localSkewMillis -= 400;
-            assertThat(clock.millis()).isEqualTo(now + localSkewMillis);
+            assertThat(clock.millis()).isEqualTo(nowMillis + localSkewMillis);
         }
     }
 
@@ -98,14 +99,14 @@ class MajorityWallClockTest {
             advanceTime(2_000);
             localSkewMillis = ahead;
             for (int minute = 0; minute < 5; minute++) {
-                assertThat(clock.millis()).isBetween(now, now + 20);
+                assertThat(clock.millis()).isBetween(nowMillis, nowMillis + 20);
                 advanceTime(60_000);
             }
             assertThat(clock.isSkewed()).isTrue();
             assertThat(clock.skew().aheadMillis()).isBetween(ahead - 20, ahead);
             localSkewMillis = 0;
             advanceTime(1_000);
-            assertThat(clock.millis()).isEqualTo(now);
+            assertThat(clock.millis()).isEqualTo(nowMillis);
             assertThat(clock.isSkewed()).isFalse();
         }
     }
@@ -114,7 +115,7 @@ class MajorityWallClockTest {
     void wrongPeerClockIsOutvoted() {
         skewMillisByPeer.putAll(Map.of(2, DAY, 3, -3L));
         advanceTime(120_000);
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
         assertThat(clock.skew().isSkewed()).isFalse();
     }
 
@@ -125,7 +126,7 @@ class MajorityWallClockTest {
         clock = newClock();
         skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         samplePeers();
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
         assertThat(clock.isSkewed()).isTrue();
     }
 
@@ -138,19 +139,19 @@ class MajorityWallClockTest {
         advanceTime(10_000);
         skewMillisByPeer.remove(3);
         advanceTime(120_000);
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(DAY, 2));
         assertThat(clock.isSkewed()).isFalse();
 
         localSkewMillis = 0;
         skewMillisByPeer.put(2, DAY);
         advanceTime(120_000);
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(-DAY, 2));
 
         skewMillisByPeer.clear();
         advanceTime(120_000);
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
         assertThat(clock.skew().isSkewed()).isFalse();
     }
 
@@ -160,10 +161,10 @@ class MajorityWallClockTest {
         for (long ahead : new long[] {DAY, -DAY}) {
             localSkewMillis = ahead;
             clock = newClock();
-            clock.recordPastTime(now - HOUR);
+            clock.recordLastKnownTime(nowMillis - HOUR);
             skewMillisByPeer.put(2, 0L);
             advanceTime(60_000);
-            assertThat(clock.millis()).isEqualTo(now);
+            assertThat(clock.millis()).isEqualTo(nowMillis);
             assertThat(clock.skew().isSkewed()).isTrue();
         }
     }
@@ -172,11 +173,11 @@ class MajorityWallClockTest {
     @Test
     void timeFromTheLogOnlyMattersAtStartup() {
         clock = newClock();
-        clock.recordPastTime(now - HOUR);
+        clock.recordLastKnownTime(nowMillis - HOUR);
         advanceTime(10 * HOUR);
         skewMillisByPeer.put(2, -HOUR);
         advanceTime(60_000);
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
     }
 
     /** The steady clock stands still while a machine is suspended, the time of day does not. */
@@ -184,14 +185,15 @@ class MajorityWallClockTest {
     void clockJumpAppliesImmediatelyAfterAllReplicasWereSuspended() {
         skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         advanceTime(1_000);
-        now += 8 * HOUR;
+        nowMillis += 8 * HOUR;
         advanceTime(1_000);
-        assertThat(clock.millis()).isEqualTo(now);
+        assertThat(clock.millis()).isEqualTo(nowMillis);
     }
 
     @Test
     void slowClockSampleIsIgnored() {
-        clock.recordSample(new ReplicaId(2), now + DAY, nanos, nanos + TimeUnit.SECONDS.toNanos(2));
+        clock.recordSample(
+                new ReplicaId(2), nowMillis + DAY, monotonicNanos, monotonicNanos + TimeUnit.SECONDS.toNanos(2));
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(0, 1));
     }
 
@@ -200,11 +202,11 @@ class MajorityWallClockTest {
         skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         localSkewMillis = MajorityWallClock.SKEW_MILLIS_MAX + 1;
         advanceTime(31_000);
-        long before = clock.millis() - now;
+        long before = clock.millis() - nowMillis;
         for (int i = 0; i < 20; i++) {
             localSkewMillis = MajorityWallClock.SKEW_MILLIS_MAX + (i % 2 == 0 ? -300 : 300);
             advanceTime(1_000);
-            assertThat(clock.millis() - now).isEqualTo(before);
+            assertThat(clock.millis() - nowMillis).isEqualTo(before);
         }
     }
 }

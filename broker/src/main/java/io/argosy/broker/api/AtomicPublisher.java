@@ -19,7 +19,7 @@ public interface AtomicPublisher {
      * @param messages each message in its stored format, from position to limit
      * @param queueIds the preferred queue of each message; empty if the broker chooses all queues
      */
-    record AtomicSendRequest(List<ByteBuffer> messages, List<Integer> queueIds, List<ConsumedMessage> acknowledged) {}
+    record AtomicSendRequest(List<ByteBuffer> messages, List<Integer> queueIds, List<ConsumedMessage> messagesToAck) {}
 
     /** A delivered message that the atomic send acknowledges. */
     record ConsumedMessage(String group, String topic, String receiptHandle) {}

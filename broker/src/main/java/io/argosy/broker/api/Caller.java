@@ -19,7 +19,7 @@ public interface Caller {
      * Returns a key that identifies the client uniquely. The client ID alone is not enough, because clients of
      * different users may report the same ID.
      */
-    default String client() {
+    default String uniqueClientKey() {
         return ClientKey.of(identity(), clientId());
     }
 
@@ -27,7 +27,7 @@ public interface Caller {
      * Converts a topic's full name, which includes the namespace prefix, to the name by which this client knows the
      * topic.
      */
-    default String localName(String topic) {
+    default String clientVisibleTopicName(String topic) {
         return topic;
     }
 

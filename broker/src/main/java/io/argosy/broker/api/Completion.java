@@ -17,7 +17,7 @@ public interface Completion<R> extends PendingRequest {
      * cancellation after encoding.
      */
     default boolean completeUnlessCancelled(R result) {
-        if (cancelled()) {
+        if (isCancelled()) {
             return false;
         }
         complete(result);

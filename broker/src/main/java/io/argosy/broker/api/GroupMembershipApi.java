@@ -29,7 +29,7 @@ public interface GroupMembershipApi {
      * @param filters the member's filter for each of {@code topics}; empty if a replica of an older version forwarded
      *     the request
      * @param replicaId the replica that holds the connection; 0 if it is unknown
-     * @param changedConnection the ID of a connection whose subscription has changed; the outstanding long poll of that
+     * @param resubscribedConnectionId the ID of a connection whose subscription has changed; the outstanding long poll of that
      *     connection is completed
      */
     record WatchRequest(
@@ -43,7 +43,7 @@ public interface GroupMembershipApi {
             int replicaId,
             String address,
             Duration waitMax,
-            String changedConnection) {
+            String resubscribedConnectionId) {
 
         /**
          * Returns a request that only reads the consumer group's current members. It completes immediately and does not
@@ -60,7 +60,7 @@ public interface GroupMembershipApi {
      * The current members of a consumer group, as returned to one of them.
      *
      * @param members the sorted IDs of the members with which the caller shares queues
-     * @param resets the offset resets that an operator has made and that the caller has not been told about yet
+     * @param offsetResets the offset resets that an operator has made and that the caller has not been told about yet
      */
-    record WatchResult(List<String> members, List<SoughtPlaces> resets) {}
+    record WatchResult(List<String> members, List<SoughtPlaces> offsetResets) {}
 }

@@ -7,7 +7,7 @@ public record MessagingApi(
         AtomicPublisher atomicPublisher,
         DelayedRecallApi delayedMessages,
         EndTransactionApi transactions,
-        ReceiveAndAckApi leases,
+        ReceiveAndAckApi receiveAndAck,
         PullByOffsetApi pulls,
         ConsumerOffsetApi offsets,
         QueueAssignmentApi assignments,

@@ -24,7 +24,7 @@ public interface PendingRequest {
     }
 
     /** Returns whether the client has cancelled the request or disconnected, so that no response would reach it. */
-    boolean cancelled();
+    boolean isCancelled();
 
     /** Runs the action once if the request is cancelled before it ends, or immediately if it is already cancelled. */
     void onCancel(Runnable action);

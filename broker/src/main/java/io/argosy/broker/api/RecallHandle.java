@@ -30,7 +30,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
     }
 
     public String encode() {
-        return RecallHandleCodec.text(brokerGroup, topicId, dueMillis, ticket, messageId);
+        return RecallHandleCodec.encode(brokerGroup, topicId, dueMillis, ticket, messageId);
     }
 
     /**
@@ -40,7 +40,7 @@ public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long
      */
     public String notPendingText(long nowMillis) {
         String due = "it was due at " + Instant.ofEpochMilli(dueMillis);
-        return nowMillis < dueMillis + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS
+        return nowMillis < dueMillis + PendingMessage.CANCELLED_OUTCOME_RETENTION_MILLIS
                 ? "the message is no longer pending: " + due
                         + " and was delivered then, unless its topic had been deleted"
                 : "unknown: " + due + ", and the broker no longer records whether it was recalled before that";

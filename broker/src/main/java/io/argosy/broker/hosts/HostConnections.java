@@ -20,7 +20,7 @@ final class HostConnections {
     private final PeerChannels channels;
 
     HostConnections(PeerProver prover) {
-        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+        this.channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
     }
 
     <Q, R> CompletableFuture<R> call(HostPort address, MethodDescriptor<Q, R> method, Q request, Duration timeout) {

@@ -66,7 +66,7 @@ public final class MembershipAgent implements AutoCloseable {
     private final CompletableFuture<Void> idChanged = new CompletableFuture<>();
 
     /** The most recent reason why this replica is not yet a voter of its Raft group. */
-    private volatile Optional<String> reason;
+    private volatile Optional<String> notVoterReason;
 
     private volatile boolean wasReady;
 
@@ -83,7 +83,7 @@ public final class MembershipAgent implements AutoCloseable {
         this.connections = new HostConnections(prover);
         this.clock = clock;
         this.thread = DaemonThreads.named("membership-" + config.replica()).newThread(this::run);
-        this.reason = raft.status().groupUuid().isEmpty()
+        this.notVoterReason = raft.status().groupUuid().isEmpty()
                 ? Optional.of("the data directory is empty; contacting the other hosts")
                 : Optional.empty();
     }
@@ -104,10 +104,10 @@ public final class MembershipAgent implements AutoCloseable {
      *
      * @param general the readiness check that applies to every replica
      */
-    public Optional<String> problem(Supplier<Optional<String>> general) {
+    public Optional<String> notReadyReason(Supplier<Optional<String>> general) {
         RaftStatus status = raft.status();
         Optional<String> problem =
-                status.failure().isPresent() || isActiveVoter(status) ? general.get() : reason.or(general);
+                status.failure().isPresent() || isActiveVoter(status) ? general.get() : notVoterReason.or(general);
         if (problem.isPresent() || wasReady) {
             return problem;
         }
@@ -129,7 +129,7 @@ public final class MembershipAgent implements AutoCloseable {
             Duration pause = Duration.ZERO;
             while (!idChanged.isDone() && !closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    pause = perform(plan());
+                    pause = perform(planNextStep());
                 } catch (ExecutionException e) {
                     pause = onStepFailed(HostConnections.describeFailure(e), e);
                 } catch (IOException | TimeoutException | RuntimeException e) {
@@ -145,14 +145,14 @@ public final class MembershipAgent implements AutoCloseable {
 
     private Duration onStepFailed(String cause, Exception failure) {
         log.debug("a membership step failed", failure);
-        report("cannot join or create the broker group yet, retrying: " + cause, true);
+        reportStatus("cannot join or create the broker group yet, retrying: " + cause, true);
         return RETRY_INTERVAL;
     }
 
-    private MembershipStep plan() throws IOException, InterruptedException {
+    private MembershipStep planNextStep() throws IOException, InterruptedException {
         RaftStatus status = raft.status();
         if (isActiveVoter(status) && isAloneInSlot(status)) {
-            storeId();
+            persistReplicaId();
             connections.disconnect();
             return new MembershipStep.None();
         }
@@ -209,7 +209,7 @@ public final class MembershipAgent implements AutoCloseable {
                         report.group().isPresent() && report.groupName().equals(config.group()));
         History history = reported ? History.EXISTED : queryNameServers(clock.instant());
         if (history == History.EXISTED) {
-            storeId();
+            persistReplicaId();
         }
         return history;
     }
@@ -241,7 +241,7 @@ public final class MembershipAgent implements AutoCloseable {
         return history;
     }
 
-    private void storeId() throws IOException {
+    private void persistReplicaId() throws IOException {
         if (!idStored && !idFile.exists()) {
             idFile.write(config.replica());
         }
@@ -253,25 +253,26 @@ public final class MembershipAgent implements AutoCloseable {
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         int self = config.replica();
         if (step instanceof MembershipStep.None) {
-            reason = Optional.empty();
+            notVoterReason = Optional.empty();
             return INTERVAL;
         } else if (step instanceof MembershipStep.Wait wait) {
-            report(wait.reason(), false);
+            reportStatus(wait.reason(), false);
             return INTERVAL;
         } else if (step instanceof MembershipStep.Blocked blocked) {
-            report(blocked.reason(), true);
+            reportStatus(blocked.reason(), true);
             return RETRY_INTERVAL;
         } else if (step instanceof MembershipStep.Bootstrap) {
-            report("all hosts are empty: creating the broker group", false);
+            reportStatus("all hosts are empty: creating the broker group", false);
             raft.bootstrap().get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.FinishBootstrap finish) {
-            report("finishing the creation of the broker group", false);
+            reportStatus("finishing the creation of the broker group", false);
             raft.finishBootstrap(new ReplicaId(finish.sourceSlot())).get(CHANGE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.ChangeId change) {
             idFile.write(change.id());
-            report("this data directory cannot be replica " + self + ": restarting as replica " + change.id(), true);
+            reportStatus(
+                    "this data directory cannot be replica " + self + ": restarting as replica " + change.id(), true);
             idChanged.complete(null);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.Join join) {
@@ -311,19 +312,19 @@ public final class MembershipAgent implements AutoCloseable {
                 .get()
                 .getStatus();
         if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
-            report("the leader cannot " + change + " yet: " + status.getMessage(), false);
+            reportStatus("the leader cannot " + change + " yet: " + status.getMessage(), false);
             return RETRY_INTERVAL;
         }
-        report("the leader agreed to " + change, false);
+        reportStatus("the leader agreed to " + change, false);
         return INTERVAL;
     }
 
     /** Sets the status text that the readiness endpoint shows, and logs the text if it has changed. */
-    private void report(String text, boolean warning) {
-        if (reason.equals(Optional.of(text))) {
+    private void reportStatus(String text, boolean warning) {
+        if (notVoterReason.equals(Optional.of(text))) {
             return;
         }
-        reason = Optional.of(text);
+        notVoterReason = Optional.of(text);
         if (warning) {
             log.warn("{}", text);
         } else {

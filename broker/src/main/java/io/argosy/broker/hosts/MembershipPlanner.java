@@ -25,14 +25,14 @@ import java.util.stream.Stream;
  *
  * @param secretFile the configured file with the cluster secret, for the commands that messages suggest
  * @param reports the status of each host that responded, including this host, by slot
- * @param failures the error for each host that did not respond, by slot
+ * @param failuresBySlot the error for each host that did not respond, by slot
  * @param history whether the broker group is known to have existed
  */
 record MembershipPlanner(
         HostList hosts,
         Path secretFile,
         SortedMap<Integer, ReplicaReport> reports,
-        SortedMap<Integer, String> failures,
+        SortedMap<Integer, String> failuresBySlot,
         History history,
         Instant now) {
 
@@ -57,11 +57,12 @@ record MembershipPlanner(
 
     MembershipPlanner {
         reports = Collections.unmodifiableSortedMap(new TreeMap<>(reports));
-        failures = Collections.unmodifiableSortedMap(new TreeMap<>(failures));
+        failuresBySlot = Collections.unmodifiableSortedMap(new TreeMap<>(failuresBySlot));
         if (!reports.containsKey(hosts.ownSlot())
-                || reports.size() + failures.size() != hosts.addresses().size()) {
-            throw new IllegalArgumentException("reports " + reports.keySet() + " and failures " + failures.keySet()
-                    + " do not cover " + hosts.addresses().size() + " hosts");
+                || reports.size() + failuresBySlot.size() != hosts.addresses().size()) {
+            throw new IllegalArgumentException(
+                    "reports " + reports.keySet() + " and failures " + failuresBySlot.keySet() + " do not cover "
+                            + hosts.addresses().size() + " hosts");
         }
     }
 
@@ -78,7 +79,7 @@ record MembershipPlanner(
         if (views.values().stream().map(GroupView::uuid).distinct().count() > 1) {
             return new Blocked("the hosts belong to different broker groups of the same name: "
                     + views.entrySet().stream()
-                            .map(view -> admin(view.getKey()) + " to "
+                            .map(view -> adminAddress(view.getKey()) + " to "
                                     + view.getValue().uuid())
                             .collect(Collectors.joining(", "))
                     + ". Empty the data directories of the broker group that you do not need");
@@ -97,7 +98,7 @@ record MembershipPlanner(
     private Optional<String> misconfiguration() {
         for (Map.Entry<Integer, ReplicaReport> entry : reports.entrySet()) {
             ReplicaReport report = entry.getValue();
-            String broker = "the broker at " + admin(entry.getKey());
+            String broker = "the broker at " + adminAddress(entry.getKey());
             if (!report.groupName().equals(ownReport().groupName())) {
                 return Optional.of(broker + " belongs to broker group " + report.groupName() + ", not "
                         + ownReport().groupName() + ": correct 'hosts' or 'group'");
@@ -111,8 +112,8 @@ record MembershipPlanner(
     }
 
     private MembershipStep planWithoutGroup() {
-        if (!failures.isEmpty()) {
-            return new Wait("the data directory is empty; waiting for " + missingHosts());
+        if (!failuresBySlot.isEmpty()) {
+            return new Wait("the data directory is empty; waiting for " + describeMissingHosts());
         }
         if (ownReport().id() != hosts.ownSlot()) {
             // To bootstrap the Raft group, each host must use its initial replica ID: its position in the host list.
@@ -135,7 +136,7 @@ record MembershipPlanner(
                     + ownReport().groupName() + " is new");
         }
         if (hosts.ownSlot() != BOOTSTRAPPING_SLOT) {
-            return new Wait("all hosts are empty; waiting for the broker at " + admin(BOOTSTRAPPING_SLOT)
+            return new Wait("all hosts are empty; waiting for the broker at " + adminAddress(BOOTSTRAPPING_SLOT)
                     + " to create the broker group");
         }
         return new MembershipStep.Bootstrap();
@@ -144,13 +145,13 @@ record MembershipPlanner(
     private MembershipStep needsBootstrapCommand(String cause) {
         return new Blocked("all hosts are empty, and " + cause + ". If they should have data, check that their disks"
                 + " are mounted. To create a new, empty broker group, run: argosy raft bootstrap --admin "
-                + admin(BOOTSTRAPPING_SLOT) + " --secret-file " + ShellQuoting.quote(secretFile.toString()));
+                + adminAddress(BOOTSTRAPPING_SLOT) + " --secret-file " + ShellQuoting.quote(secretFile.toString()));
     }
 
     private MembershipStep planWithoutLeader(SortedMap<Integer, GroupView> views) {
         if (ownReport()
                 .group()
-                .flatMap(view -> view.memberByStore(ownReport().store()))
+                .flatMap(view -> view.memberByStore(ownReport().storeId()))
                 .filter(Member::voter)
                 .isPresent()) {
             return new MembershipStep.None();
@@ -159,7 +160,7 @@ record MembershipPlanner(
         // replica's vote.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
             if (ownReport().group().isEmpty()
-                    && view.getValue().memberByStore(ownReport().store()).isPresent()) {
+                    && view.getValue().memberByStore(ownReport().storeId()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
         }
@@ -177,13 +178,13 @@ record MembershipPlanner(
             return new MembershipStep.None();
         }
         return new Wait("the data directory is empty, and the broker group has no leader that could add this replica"
-                + (failures.isEmpty() ? "" : "; waiting for " + missingHosts())
+                + (failuresBySlot.isEmpty() ? "" : "; waiting for " + describeMissingHosts())
                 + ". To restore a backup, the data directories of all hosts must be empty."
                 + " If the disks of a majority are lost, run 'argosy raft recover'");
     }
 
     private MembershipStep planWithLeader(int leaderSlot, GroupView leader) {
-        Optional<Member> member = leader.memberByStore(ownReport().store());
+        Optional<Member> member = leader.memberByStore(ownReport().storeId());
         if (member.isEmpty()) {
             return planAsNonMember(leaderSlot, leader);
         }
@@ -259,13 +260,13 @@ record MembershipPlanner(
         return Objects.requireNonNull(reports.get(hosts.ownSlot()));
     }
 
-    private HostPort admin(int slot) {
+    private HostPort adminAddress(int slot) {
         return hosts.addressesAt(slot).orElseThrow().admin();
     }
 
-    private String missingHosts() {
-        return failures.entrySet().stream()
-                .map(failure -> admin(failure.getKey()) + " (" + failure.getValue() + ")")
+    private String describeMissingHosts() {
+        return failuresBySlot.entrySet().stream()
+                .map(failure -> adminAddress(failure.getKey()) + " (" + failure.getValue() + ")")
                 .collect(Collectors.joining(", "));
     }
 }

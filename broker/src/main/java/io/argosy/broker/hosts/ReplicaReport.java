@@ -14,10 +14,10 @@ import java.util.UUID;
 /**
  * The part of one replica's status that membership decisions depend on.
  *
- * @param store the UUID of the replica's data directory
+ * @param storeId the UUID of the replica's data directory
  * @param group the replica's view of its broker group; empty while the store belongs to none
  */
-record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> group) {
+record ReplicaReport(String groupName, int id, UUID storeId, Optional<GroupView> group) {
 
     /**
      * A broker group as one replica sees it.
@@ -45,7 +45,9 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
         }
 
         Optional<Member> memberByStore(UUID store) {
-            return members.stream().filter(member -> member.store.equals(store)).findFirst();
+            return members.stream()
+                    .filter(member -> member.storeId.equals(store))
+                    .findFirst();
         }
     }
 
@@ -55,7 +57,7 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
      * @param caughtUp whether the member is reachable and has the whole log; known only to the leader, and only for its
      *     followers
      */
-    record Member(int id, UUID store, boolean voter, boolean caughtUp) {}
+    record Member(int id, UUID storeId, boolean voter, boolean caughtUp) {}
 
     /** Returns the report of this process. */
     static ReplicaReport of(String groupName, RaftStatus status) {
@@ -152,8 +154,8 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
      * becomes a member.
      */
     boolean wasNeverMember() {
-        return group.map(
-                        view -> view.lastIndex <= 1 && view.memberByStore(store).isEmpty())
+        return group.map(view ->
+                        view.lastIndex <= 1 && view.memberByStore(storeId).isEmpty())
                 .orElse(true);
     }
 }

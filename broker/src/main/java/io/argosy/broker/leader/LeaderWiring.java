@@ -97,7 +97,7 @@ public final class LeaderWiring {
      * @param responseBudget the limit on memory held by responses, shared by all client reads
      * @param autoCreateGuard what this broker knows about the other broker groups of the cluster
      * @param hold an upper limit on the feature level that this replica advertises
-     * @param clockChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
+     * @param clockSkewChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
      *     wrong clock would have been detected
      */
     public record Dependencies(
@@ -118,7 +118,7 @@ public final class LeaderWiring {
             FeatureLevelHold hold,
             BackupEnvironment backup,
             InstantSource clock,
-            BooleanSupplier clockChecked,
+            BooleanSupplier clockSkewChecked,
             LongSupplier nanoClock) {}
 
     private final Dependencies dependencies;
@@ -127,7 +127,7 @@ public final class LeaderWiring {
     private final ClientRegistry clients;
     private final TopicAccessChecker topicAccess;
     private final ConsumeService service;
-    private final RemotingGroupCoordinator members;
+    private final RemotingGroupCoordinator remotingGroupCoordinator;
     private final ConsumerMetadataReplicator metadataReplicator;
     private final NoEffectCommandExplainer noEffectExplainer;
     private final TopicBacklogs backlogs;
@@ -139,7 +139,7 @@ public final class LeaderWiring {
     private final ReserveGate gate;
     private final OrphanedMessageCanceler orphans;
     private final Archiver archiver;
-    private final FeatureLevelComponents upgrade;
+    private final FeatureLevelComponents featureLevelComponents;
     private final TransactionResolver transactionResolver;
     private final PublishTopicResolver topicResolver;
     private final ConsumerGroupExpiry groupExpiry;
@@ -166,7 +166,7 @@ public final class LeaderWiring {
                 dependencies.self.value(),
                 dependencies.nanoClock,
                 dependencies.memory.of(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
-        topicAccess = new TopicAccessChecker(state.topics(), fence.guard(dependencies.authorizer));
+        topicAccess = new TopicAccessChecker(state.topics(), fence.wrapAuthorizer(dependencies.authorizer));
         service = lifecycle.add(
                 "consuming",
                 ConsumeService.start(
@@ -176,7 +176,7 @@ public final class LeaderWiring {
                                 leadership,
                                 state.topics(),
                                 topicAccess,
-                                state.progress(),
+                                state.consumerGroups(),
                                 clients,
                                 dependencies.group,
                                 dependencies.executors.workers(),
@@ -194,11 +194,11 @@ public final class LeaderWiring {
                         ConsumeConfig.DEFAULT.withAutoCreateTopics(
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
-                        new QueueReader(dependencies.log, state.topics(), state.saved()),
+                        new QueueReader(dependencies.log, state.topics(), state.savedMessages()),
                         dependencies.executors.newEventLoop("consume")));
-        members = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
-        service.setRemotingReadCheck(members::isConsuming);
-        service.setPullCoordinator(members.registry());
+        remotingGroupCoordinator = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
+        service.setRemotingReadCheck(remotingGroupCoordinator::isConsuming);
+        service.setPullCoordinator(remotingGroupCoordinator.registry());
         metadataReplicator = new ConsumerMetadataReplicator(
                 state.consumers(),
                 proposer,
@@ -209,13 +209,13 @@ public final class LeaderWiring {
         service.offsetGuard().setReplicator(metadataReplicator);
         noEffectExplainer = new NoEffectCommandExplainer(
                 clients,
-                members.registry(),
-                state.progress(),
-                new ConsumeModeTracker(metadataReplicator, state.progress()::groups, dependencies.nanoClock));
+                remotingGroupCoordinator.registry(),
+                state.consumerGroups(),
+                new ConsumeModeTracker(metadataReplicator, state.consumerGroups()::groups, dependencies.nanoClock));
         service.setRemotePlacements(dependencies.autoCreateGuard::placements);
         groupExpiry = new ConsumerGroupExpiry(
                 dependencies.groupExpiry,
-                state.progress(),
+                state.consumerGroups(),
                 () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
@@ -226,24 +226,27 @@ public final class LeaderWiring {
                 dependencies.nanoClock);
         backlogs = new TopicBacklogs(state, groupExpiry::isExpired, dependencies.nanoClock);
         purger = new DeletedResourcePurger(
-                state, proposer, () -> leadership.view().isLeader() && dependencies.clockChecked.getAsBoolean(), clock);
+                state,
+                proposer,
+                () -> leadership.view().isLeader() && dependencies.clockSkewChecked.getAsBoolean(),
+                clock);
         deletionMonitor = new UnreadDeletionMonitor(
-                state.progress(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
+                state.consumerGroups(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
         reserves = new ReserveAllocator(
                 node,
                 state,
                 backlogs,
                 dependencies.retention.capacity(),
-                state.saved()::bytesOf,
-                state.saved()::totalBytes);
+                state.savedMessages()::bytesOf,
+                state.savedMessages()::totalBytes);
         retention = new LogRetention(
                 node,
                 dependencies.log,
                 state,
                 proposer,
                 reserves,
-                service::deadLetterExpiring,
+                service::deadLetterExpiringMessages,
                 new PreTrimCopier(
                         proposer,
                         state,
@@ -254,7 +257,7 @@ public final class LeaderWiring {
                         clock),
                 dependencies.retention,
                 clock);
-        space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state.saved());
+        space = new SpaceReporter(node, dependencies.retention, backlogs, reserves, state.savedMessages());
         gate = new ReserveGate(
                 state,
                 backlogs,
@@ -275,10 +278,10 @@ public final class LeaderWiring {
                                 retention::isWaitingForBackup,
                                 dependencies.backup,
                                 clock,
-                                dependencies.clockChecked,
+                                dependencies.clockSkewChecked,
                                 dependencies.nanoClock),
                         dependencies.executors.newTimer("backup")));
-        upgrade = new FeatureLevelComponents(
+        featureLevelComponents = new FeatureLevelComponents(
                 state.features(),
                 dependencies.hold,
                 new FeatureLevelUpgrader(
@@ -313,10 +316,10 @@ public final class LeaderWiring {
                 dependencies.group,
                 state.features(),
                 state.pending(),
-                dependencies.clockChecked,
-                pendingBudget::problem);
+                dependencies.clockSkewChecked,
+                pendingBudget::rejectionReason);
         ConsumerGroupAccess groups = new ConsumerGroupAccess(
-                state.progress()::groups,
+                state.consumerGroups()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
                 service::withGroup);
         assignmentCoordinator =
@@ -332,7 +335,7 @@ public final class LeaderWiring {
                 service.offsets(),
                 assignments(),
                 members(),
-                new QueueLockTable(topicAccess, leadership, dependencies.timers, members.registry()),
+                new QueueLockTable(topicAccess, leadership, dependencies.timers, remotingGroupCoordinator.registry()),
                 new ProducerTopicCreator(topicResolver),
                 new RemotingDeadLetterWriter(
                         topicAccess, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock));
@@ -368,7 +371,7 @@ public final class LeaderWiring {
                         pendingMessages,
                         dependencies.state.features(),
                         dependencies.clock,
-                        dependencies.clockChecked,
+                        dependencies.clockSkewChecked,
                         topicResolver::lookupCount,
                         dependencies.executors.newTimer("delayed-messages")));
         delayScheduler = Optional.of(due);
@@ -397,21 +400,21 @@ public final class LeaderWiring {
      * @param featureLevel asks another replica for its feature level
      */
     public void runChecks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
-        upgrade.upgrader().check(featureLevel);
+        featureLevelComponents.upgrader().pollAndUpgradeIfDue(featureLevel);
         groupExpiry.check();
         purger.purgeExpired();
         orphans.continueScan();
-        gate.check();
+        gate.recheckBlockedTopics();
         deletionMonitor.scan(leadership.view().isLeader());
         reserves.refreshIfDue(leadership.view().isLeader(), dependencies.nanoClock.getAsLong());
         if (leadership.view().isLeader()) {
-            noEffectExplainer.record();
+            noEffectExplainer.replicateConsumeModes();
             metadataReplicator.flush();
         }
     }
 
     /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #startSchedulers}. */
-    public boolean deliverDue(Instant time) {
+    public boolean deliverDueMessages(Instant time) {
         return delayScheduler.orElseThrow().deliverDue(time);
     }
 
@@ -465,18 +468,18 @@ public final class LeaderWiring {
             String group = request.group();
             // watch() checks the caller's permissions and throws if one is missing, so the subscriptions below are
             // recorded only for authorized callers.
-            members.watch(
+            remotingGroupCoordinator.watch(
                     context,
                     request,
                     completion,
-                    () -> noEffectExplainer.remotingConsumerAdmitted(context, group, request.mode()));
+                    () -> noEffectExplainer.onRemotingConsumerAdmitted(context, group, request.mode()));
             request.topics().forEach(topic -> service.onSubscribed(group, topic));
         };
     }
 
     /** Returns the consumer groups that currently have remoting consumers. */
     public RemotingGroupRegistry remotingGroups() {
-        return members.registry();
+        return remotingGroupCoordinator.registry();
     }
 
     public ConsumerMetadataReplicator metadataReplicator() {
@@ -493,10 +496,10 @@ public final class LeaderWiring {
         service.seek(group, topicId, mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 offsets.forEach((queueId, offset) ->
-                        remotingGroups().reset(new GroupQueueKey(group, topicId, queueId), offset));
+                        remotingGroups().onOffsetReset(new GroupQueueKey(group, topicId, queueId), offset));
                 state().topics()
                         .topic(topicId)
-                        .ifPresent(topic -> members.notifyOffsetReset(group, topic.name(), offsets));
+                        .ifPresent(topic -> remotingGroupCoordinator.notifyOffsetReset(group, topic.name(), offsets));
             }
             callback.accept(outcome);
         });
@@ -534,15 +537,15 @@ public final class LeaderWiring {
 
     /** Returns the topics to warn about; none on a follower. Does not block. */
     public List<TopicAtRisk> topicsAtRisk() {
-        return TopicAtRisk.find(reserves.latest(), retention.gate().logUsedRatio());
+        return TopicAtRisk.find(reserves.latestAllocation(), retention.gate().logUsedRatio());
     }
 
     public UnreadDeletionMonitor deletionMonitor() {
         return deletionMonitor;
     }
 
-    public FeatureLevelComponents upgrade() {
-        return upgrade;
+    public FeatureLevelComponents featureLevelComponents() {
+        return featureLevelComponents;
     }
 
     public TransactionResolver transactionResolver() {

@@ -62,7 +62,7 @@ public final class NoEffectCommandExplainer {
      */
     private final PerUserLruCache<Admission> consumerKinds = new PerUserLruCache<>(CLIENTS_MAX);
 
-    private final AtomicLong admissions = new AtomicLong();
+    private final AtomicLong admissionCounter = new AtomicLong();
 
     NoEffectCommandExplainer(
             ClientRegistry clients,
@@ -75,10 +75,11 @@ public final class NoEffectCommandExplainer {
         this.consumeModes = consumeModes;
     }
 
-    public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
+    public void onRemotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
-        consumerKinds.put(keyOfUser(user, group, caller.clientId()), new Admission(kind, admissions.incrementAndGet()));
+        consumerKinds.put(
+                keyOfUser(user, group, caller.clientId()), new Admission(kind, admissionCounter.incrementAndGet()));
         consumeModes.setBroadcasts(user, group, kind == Kind.BROADCAST);
         consumeModes.onConnected(user, group);
     }
@@ -87,7 +88,7 @@ public final class NoEffectCommandExplainer {
      * Updates the replicated records of which consumer groups broadcast or have connected consumers, based on the
      * clients that are connected now.
      */
-    void record() {
+    void replicateConsumeModes() {
         Set<String> remotingGroups = remoting.names();
         Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER));
         remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
@@ -183,17 +184,17 @@ public final class NoEffectCommandExplainer {
     public Optional<String> startPositionProblem(String group) {
         return consumeModes.isBroadcast(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
-                        + " setConsumeFromWhere() in the application" + noLongerBroadcasts(group))
+                        + " setConsumeFromWhere() in the application" + staleBroadcastModeHint(group))
                 : Optional.empty();
     }
 
     private static String broadcastProblem(String group) {
         return "consumer group " + group + " has broadcast consumers, which store their offsets locally: stop each"
                 + " consumer, edit or delete its offsets.json under ~/.rocketmq_offsets, and restart it"
-                + noLongerBroadcasts(group);
+                + staleBroadcastModeHint(group);
     }
 
-    private static String noLongerBroadcasts(String group) {
+    private static String staleBroadcastModeHint(String group) {
         return ". If the consumer group no longer broadcasts, first start one of its new consumers, or delete it with"
                 + " 'argosy group delete " + group + "'";
     }
@@ -230,11 +231,11 @@ public final class NoEffectCommandExplainer {
      * acknowledging individual messages.
      */
     private boolean commitsOffsets(String group, TopicView topic, int queueId) {
-        Map<Integer, QueueProgress> queues = groupTable.copyOf(group, topic.topicId());
+        Map<Integer, QueueProgress> queues = groupTable.copyProgress(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);
         return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
                 || (queue != null
                         && queue.usesCommittedOffset()
-                        && queue.pullOffset().orElse(0) > queue.base());
+                        && queue.pullOffset().orElse(0) > queue.baseOffset());
     }
 }

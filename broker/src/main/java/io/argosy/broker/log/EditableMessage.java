@@ -71,7 +71,7 @@ public final class EditableMessage {
     }
 
     /** Removes the delivery time, and the attributes that the broker added when it delivered the message. */
-    public void clearDelivery() {
+    public void clearDeliveryAttributes() {
         message.getSystemPropertiesBuilder()
                 .clearStoreTimestamp()
                 .clearStoreHost()

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * </ul>
  *
  * <p>Entries from one disk read share a buffer that may be much larger than they are. A caller that keeps an entry must
- * keep {@link LogEntry#detached}.
+ * keep {@link LogEntry#withUnsharedPayload}.
  */
 public final class MessageLog {
 
@@ -50,7 +50,7 @@ public final class MessageLog {
      * segment file. Does not block.
      */
     public long trimIndexToFree(long bytes) {
-        return raftLog.get().indexAfterBytes(bytes);
+        return raftLog.get().trimIndexToFreeBytes(bytes);
     }
 
     /** Returns the term of a committed entry, or of the entry just before {@link #firstIndex}. May block on the disk. */

@@ -12,8 +12,8 @@ public final class BackupMetrics {
     private BackupMetrics() {}
 
     public static void register(BrokerMetrics metrics, Archiver archiver, BackupTable table) {
-        Gauges gauges = (name, description, value) ->
-                metrics.gauge("argosy.backup." + name, description, () -> value.applyAsDouble(archiver.status()));
+        Gauges gauges = (name, description, value) -> metrics.registerGauge(
+                "argosy.backup." + name, description, () -> value.applyAsDouble(archiver.status()));
         gauges.add(
                 "state",
                 "State of the backup: 0 off, 1 starting, 2 archiving, 3 failing, 4 diverged, 5 handing over, 6 handed"
@@ -46,15 +46,16 @@ public final class BackupMetrics {
                                 || info.getCheckpointOverdue()
                         ? 1
                         : 0);
-        metrics.gauge(
+        metrics.registerGauge(
                 "argosy.backup.fenced",
                 "1 while the broker group rejects clients because of a hand-over or take-over",
                 () -> table.current().mode().isFenced() ? 1 : 0);
-        metrics.total(
+        metrics.registerCounter(
                 "argosy.backup.gaps",
                 "Gaps that the backup of the broker group has ever had",
                 () -> table.current().gapsTotal());
-        metrics.total("argosy.backup.errors", "Failed backup tasks, such as requests to the store", archiver::errors);
+        metrics.registerCounter(
+                "argosy.backup.errors", "Failed backup tasks, such as requests to the store", archiver::errorCount);
     }
 
     @FunctionalInterface

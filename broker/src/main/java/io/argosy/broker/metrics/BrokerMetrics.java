@@ -116,7 +116,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     public Disk metered(Disk disk) {
         return new MeteredDisk(
                 disk,
-                latency(
+                latencyTimer(
                         "argosy.log.fsync",
                         "Duration of one fsync of the log, or of the file with the Raft term and vote",
                         Tags.empty()),
@@ -125,7 +125,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     /** Returns a recorder for the latency from proposal to apply, in nanoseconds. */
     public LongConsumer commitLatencyRecorder() {
-        Timer latency = latency(
+        Timer latency = latencyTimer(
                 "argosy.raft.commit.latency",
                 "Time from proposing an entry to applying it (leader only)",
                 Tags.empty());
@@ -174,7 +174,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     private Timer callLatency(String method) {
         BROKER_ERRORS.forEach(reason -> rejectionCounter(method, reason.name()));
-        return latency(
+        return latencyTimer(
                 "argosy.call.latency",
                 "Time from the arrival of a request to the end of its response, including long polling (leader"
                         + " only)",
@@ -211,39 +211,39 @@ public final class BrokerMetrics implements ProtocolMetrics {
      */
     public Runnable registerRaft(Supplier<RaftStatus> status, Collection<ReplicaId> peers) {
         for (RaftRole role : RaftRole.values()) {
-            gauge(
+            registerGauge(
                     "argosy.raft.role",
                     "1 for the replica's current Raft role",
                     Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
                     () -> status.get().role() == role ? 1 : 0);
         }
-        gauge("argosy.raft.leader", "1 if this replica is the leader", status, now -> now.isLeader() ? 1 : 0);
-        gauge(
+        registerGauge("argosy.raft.leader", "1 if this replica is the leader", status, now -> now.isLeader() ? 1 : 0);
+        registerGauge(
                 "argosy.raft.leader.known",
                 "1 if this replica knows the current leader",
                 status,
                 now -> now.leader().isPresent() ? 1 : 0);
-        gauge("argosy.raft.term", "Current Raft term", status, RaftStatus::term);
-        gauge("argosy.raft.first.index", "Index of the first entry in the log", status, RaftStatus::firstIndex);
-        gauge("argosy.raft.last.index", "Index of the last entry in the log", status, RaftStatus::lastIndex);
-        gauge("argosy.raft.commit.index", "Index of the last committed entry", status, RaftStatus::commitIndex);
-        gauge(
+        registerGauge("argosy.raft.term", "Current Raft term", status, RaftStatus::term);
+        registerGauge("argosy.raft.first.index", "Index of the first entry in the log", status, RaftStatus::firstIndex);
+        registerGauge("argosy.raft.last.index", "Index of the last entry in the log", status, RaftStatus::lastIndex);
+        registerGauge("argosy.raft.commit.index", "Index of the last committed entry", status, RaftStatus::commitIndex);
+        registerGauge(
                 "argosy.raft.applied.index",
                 "Index of the last entry applied to the state store",
                 status,
                 RaftStatus::appliedIndex);
-        gauge("argosy.log.bytes", "Size of the log on disk", status, RaftStatus::logBytes);
-        gauge(
+        registerGauge("argosy.log.bytes", "Size of the log on disk", status, RaftStatus::logBytes);
+        registerGauge(
                 "argosy.log.damaged.ranges",
                 "Ranges of log entries that fail their checksum",
                 status,
                 now -> now.corruptRanges().size());
-        gauge(
+        registerGauge(
                 "argosy.log.disk.slow",
                 "1 while a write or fsync takes longer than an election timeout",
                 status,
                 now -> now.diskSlow() ? 1 : 0);
-        gauge(
+        registerGauge(
                 "argosy.log.disk.full",
                 "1 while new entries are rejected because the disk is full or the log has reached its size limit",
                 status,
@@ -252,24 +252,24 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the gauge for this machine's clock skew relative to the other replicas. */
-    public void clock(Supplier<MajorityWallClock.ClockSkew> standing) {
-        gauge(
+    public void registerClockSkew(Supplier<MajorityWallClock.ClockSkew> status) {
+        registerGauge(
                 "argosy.clock.ahead.seconds",
                 "How far this machine's clock is ahead of the majority of replicas, or of the only other replica"
                         + " that responds; negative if it is behind",
-                () -> standing.get().aheadMillis() / 1000.0);
+                () -> status.get().aheadMillis() / 1000.0);
     }
 
     /** Registers the gauges for this replica's registration with each name server. */
     public void registerNameServers(
             Collection<String> nameServers, Predicate<String> accepts, Predicate<String> rejectsSecret) {
         for (String nameServer : nameServers) {
-            gauge(
+            registerGauge(
                     "argosy.registration.accepted",
                     "1 while the name server includes this replica in its routes",
                     Tags.of("name_server", nameServer),
                     () -> accepts.test(nameServer) ? 1 : 0);
-            gauge(
+            registerGauge(
                     "argosy.registration.secret.refused",
                     "1 while the name server rejects the cluster secret of this replica",
                     Tags.of("name_server", nameServer),
@@ -279,27 +279,28 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     /** Registers the metrics of the scrubber, which verifies all stored files. */
     public void registerScrubber(Supplier<ScrubStatus> status) {
-        gauge(
+        registerGauge(
                 "argosy.scrub.running",
                 "1 while a scrub (a checksum verification of all files) is running",
                 status,
                 now -> now.running() ? 1 : 0);
-        gauge(
+        registerGauge(
                 "argosy.scrub.progress.ratio",
                 "Fraction of the data that the running scrub has verified",
                 () -> status.get().totalBytes() == 0
                         ? 1
                         : (double) status.get().doneBytes() / status.get().totalBytes());
-        total("argosy.scrub.finished", "Completed scrubs", () -> status.get().completedPasses());
-        total(
+        registerCounter(
+                "argosy.scrub.finished", "Completed scrubs", () -> status.get().completedPasses());
+        registerCounter(
                 "argosy.scrub.damaged",
                 "Corrupt locations found",
                 () -> status.get().corruptCount());
-        total(
+        registerCounter(
                 "argosy.scrub.repaired",
                 "Corrupt locations repaired",
                 () -> status.get().repairedCount());
-        gauge(
+        registerGauge(
                 "argosy.scrub.open",
                 "Corrupt locations not repaired yet",
                 status,
@@ -307,12 +308,13 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the gauge for the free space on the data directory's file system. */
-    public void disk(Path dataDir) {
-        gauge("argosy.disk.free.ratio", "Free fraction of the file system that holds the data directory", () -> {
-            // For an inaccessible directory both values are 0, so the gauge reports NaN.
-            File directory = dataDir.toFile();
-            return (double) directory.getUsableSpace() / directory.getTotalSpace();
-        });
+    public void registerFreeDiskSpace(Path dataDir) {
+        registerGauge(
+                "argosy.disk.free.ratio", "Free fraction of the file system that holds the data directory", () -> {
+                    // For an inaccessible directory both values are 0, so the gauge reports NaN.
+                    File directory = dataDir.toFile();
+                    return (double) directory.getUsableSpace() / directory.getTotalSpace();
+                });
     }
 
     /** Registers the metrics for the use of log space, and returns a task to run before each scrape. */
@@ -324,12 +326,12 @@ public final class BrokerMetrics implements ProtocolMetrics {
     /**
      * Registers the per-consumer-group metrics, and returns a task that refreshes them and must run before each scrape.
      */
-    public Runnable groups(ConsumerGroupMetrics.Sources sources) {
+    public Runnable registerConsumerGroups(ConsumerGroupMetrics.Sources sources) {
         return new ConsumerGroupMetrics(registry, sources)::update;
     }
 
     /** Registers the metrics about topics that lose unread messages, and returns a task to run before each scrape. */
-    public Runnable registerUnread(UnreadMessageMetrics.Sources sources) {
+    public Runnable registerUnreadMessages(UnreadMessageMetrics.Sources sources) {
         return new UnreadMessageMetrics(registry, sources)::update;
     }
 
@@ -338,38 +340,39 @@ public final class BrokerMetrics implements ProtocolMetrics {
      *
      * @param leading whether this replica is the leader; a lagging follower would report delivered messages as overdue
      */
-    public void registerPending(PendingMessageTable pendingTable, BooleanSupplier leading, InstantSource clock) {
-        gauge(
+    public void registerPendingMessages(
+            PendingMessageTable pendingTable, BooleanSupplier leading, InstantSource clock) {
+        registerGauge(
                 "argosy.waiting.messages",
                 "Delayed messages that are not due yet, plus messages of open transactions",
                 () -> pendingTable.totals().messages());
-        gauge(
+        registerGauge(
                 "argosy.waiting.bytes",
                 "Total size of pending messages: delayed messages that are not yet due, and messages in open"
                         + " transactions",
                 () -> pendingTable.totals().bytes());
         OverdueMessageGauges issue = new OverdueMessageGauges(pendingTable, clock);
-        gauge(
+        registerGauge(
                 "argosy.waiting.overdue.seconds",
                 "How long the most overdue delayed message has been waiting past its delivery time (leader only)",
                 () -> leading.getAsBoolean() ? issue.overdueSeconds() : 0);
-        gauge(
+        registerGauge(
                 "argosy.transactions.parked",
                 "Transactions that are still open after all status checks (leader only), counted up to "
-                        + OverdueMessageGauges.PARKED_MAX,
+                        + OverdueMessageGauges.PARKED_TRANSACTIONS_MAX,
                 () -> leading.getAsBoolean() ? issue.countParkedTransactions() : 0);
     }
 
     /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */
     public void registerMemory(LeaderMemoryBudget memory) {
         for (LeaderMemoryBudget.Category use : LeaderMemoryBudget.Category.values()) {
-            gauge(
+            registerGauge(
                     "argosy.working.memory.bytes",
                     "Estimated heap used to track in-flight messages and backlogs",
                     Tags.of("use", use.label()),
-                    () -> memory.of(use).bytes());
+                    () -> memory.of(use).categoryBytes());
         }
-        gauge(
+        registerGauge(
                 "argosy.working.memory.bytes.max",
                 "Limit for all uses of working memory together: a quarter of the heap",
                 memory::maxBytes);
@@ -396,7 +399,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     /** Registers a counter whose value another component maintains. */
     @Override
-    public void total(String name, String description, LongSupplier total) {
+    public void registerCounter(String name, String description, LongSupplier total) {
         // The registry holds a counter's state object through a weak reference, so pass this long-lived object. If the
         // supplier were passed, it would be garbage-collected and the counter would read 0.
         FunctionCounter.builder(name, this, metrics -> total.getAsLong())
@@ -406,15 +409,15 @@ public final class BrokerMetrics implements ProtocolMetrics {
 
     /** Registers a gauge that is evaluated on each scrape. */
     @Override
-    public void gauge(String name, String description, DoubleSupplier value) {
-        gauge(name, description, Tags.empty(), value);
+    public void registerGauge(String name, String description, DoubleSupplier value) {
+        registerGauge(name, description, Tags.empty(), value);
     }
 
-    private <S> void gauge(String name, String description, Supplier<S> source, ToDoubleFunction<S> value) {
-        gauge(name, description, () -> value.applyAsDouble(source.get()));
+    private <S> void registerGauge(String name, String description, Supplier<S> source, ToDoubleFunction<S> value) {
+        registerGauge(name, description, () -> value.applyAsDouble(source.get()));
     }
 
-    private void gauge(String name, String description, Tags tags, DoubleSupplier value) {
+    private void registerGauge(String name, String description, Tags tags, DoubleSupplier value) {
         Gauge.builder(name, value, DoubleSupplier::getAsDouble)
                 .description(description)
                 .tags(tags)
@@ -422,7 +425,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 .register(registry);
     }
 
-    private Timer latency(String name, String description, Tags tags) {
+    private Timer latencyTimer(String name, String description, Tags tags) {
         return Timer.builder(name)
                 .description(description)
                 .tags(tags)

@@ -60,7 +60,7 @@ public final class ConsumerGroupMetrics {
      * @param deadLetters returns the total number of a group's dead-letter messages
      * @param retries returns the counts of a group's retry topic, given its name and progress; empty if unknown
      * @param invalidFilterGroups the groups in which a consumer's filter was rejected; they may have no stored state yet
-     * @param backsOff tests, by group name and topic ID, whether the group is backing off because all messages fail
+     * @param isBackingOff tests, by group name and topic ID, whether the group is backing off because all messages fail
      */
     public record Sources(
             ConsumerGroupViews groups,
@@ -70,7 +70,7 @@ public final class ConsumerGroupMetrics {
             ToLongFunction<String> deadLetters,
             BiFunction<String, List<QueueView>, Optional<RetryCounts>> retries,
             Supplier<Set<String>> invalidFilterGroups,
-            BiPredicate<String, Integer> backsOff,
+            BiPredicate<String, Integer> isBackingOff,
             InstantSource clock) {}
 
     private volatile boolean countsReplicated;
@@ -167,12 +167,12 @@ public final class ConsumerGroupMetrics {
                 lags.add(MultiGauge.Row.of(tags, progress.lag()));
                 ages.add(MultiGauge.Row.of(tags, Math.max(0, nowMillis - oldestMillis) / 1e3));
                 inFlights.add(MultiGauge.Row.of(tags, progress.inFlight()));
-                boolean backsOff = progress.lag() > 0 && sources.backsOff.test(name, progress.topicId());
+                boolean backsOff = progress.lag() > 0 && sources.isBackingOff.test(name, progress.topicId());
                 waiting.add(MultiGauge.Row.of(tags, backsOff ? 1 : 0));
-                losses.merge(tags, progress.deletedUnread(), Long::sum);
+                losses.merge(tags, progress.deletedUnreadCount(), Long::sum);
             }
         }
-        recordOmitted(names.size() - told, told);
+        recordOmittedGroups(names.size() - told, told);
         if (told < names.size()) {
             sources.losses.get().stream()
                     .limit(GROUP_TOPICS_MAX)
@@ -208,7 +208,7 @@ public final class ConsumerGroupMetrics {
      * Records how many consumer groups are left out of the metrics because there are too many. Logs a warning when that
      * number rises from 0.
      */
-    private void recordOmitted(int count, int told) {
+    private void recordOmittedGroups(int count, int told) {
         if (omittedGroups.getAndSet(count) == 0 && count > 0) {
             log.warn(
                     "more than {} pairs of consumer group and topic: metrics cover only the first groups by"

@@ -41,7 +41,7 @@ final class FollowerLagEstimator {
     }
 
     /** Returns the follower's lag, or 0 if it is caught up or this replica is not the leader. */
-    synchronized double seconds(RaftStatus status, ReplicaId peer, long nowNanos) {
+    synchronized double lagSeconds(RaftStatus status, ReplicaId peer, long nowNanos) {
         if (!status.isLeader() || status.term() != term || samples.isEmpty()) {
             return 0;
         }

@@ -41,8 +41,8 @@ record MeteredCall(
     }
 
     /** Returns the status code at the start of a response, or 0 if the response does not start with one. */
-    static int code(ByteString response) {
-        int codeAt = statusStart(response);
+    static int readStatusCode(ByteString response) {
+        int codeAt = statusFieldPosition(response);
         if (codeAt < 0) {
             return 0;
         }
@@ -58,7 +58,7 @@ record MeteredCall(
     }
 
     /** Returns the byte position of the status code in a serialized response, or -1 if there is none. */
-    private static int statusStart(ByteString response) {
+    private static int statusFieldPosition(ByteString response) {
         if (response.size() < 4 || response.byteAt(0) != STATUS_FIELD) {
             return -1;
         }
@@ -84,7 +84,7 @@ record MeteredCall(
             if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD) {
                 deliveredCounter.increment();
             }
-            int code = code(response);
+            int code = readStatusCode(response);
             if (code != 0 && code != Code.OK_VALUE && code != Code.MESSAGE_NOT_FOUND_VALUE) {
                 Code named = Code.forNumber(code);
                 onRejected.accept(named == null ? Integer.toString(code) : named.name());

@@ -34,7 +34,7 @@ final class MeteredDisk extends ForwardingDisk {
 
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
-            forwardDirect(blocks, position);
+            forwardDirectWrite(blocks, position);
         }
 
         @Override

@@ -18,7 +18,7 @@ final class OverdueMessageGauges {
      * The maximum number of parked transactions to count, because counting more would make a scrape too slow. A
      * transaction is parked if it is still open and the broker has stopped asking its producer for the outcome.
      */
-    static final int PARKED_MAX = 10_000;
+    static final int PARKED_TRANSACTIONS_MAX = 10_000;
 
     /**
      * A scan of the state store starts at the time of the earliest message that the previous scan found, minus this
@@ -28,8 +28,8 @@ final class OverdueMessageGauges {
 
     private final PendingMessageTable pendingTable;
     private final InstantSource clock;
-    private long dueFromMillis;
-    private long halvesFromMillis;
+    private long delayedScanStartMillis;
+    private long halfMessageScanStartMillis;
 
     OverdueMessageGauges(PendingMessageTable pendingTable, InstantSource clock) {
         this.pendingTable = pendingTable;
@@ -42,8 +42,8 @@ final class OverdueMessageGauges {
             return 0;
         }
         long nowMillis = clock.millis();
-        long nextMillis = pendingTable.nextDueTime(dueFromMillis).orElse(nowMillis);
-        dueFromMillis = Math.max(dueFromMillis, Math.min(nextMillis, nowMillis) - CLOCK_SKEW_MILLIS);
+        long nextMillis = pendingTable.nextDueTime(delayedScanStartMillis).orElse(nowMillis);
+        delayedScanStartMillis = Math.max(delayedScanStartMillis, Math.min(nextMillis, nowMillis) - CLOCK_SKEW_MILLIS);
         return Math.max(0, nowMillis - nextMillis) / 1e3;
     }
 
@@ -55,12 +55,12 @@ final class OverdueMessageGauges {
         if (pendingTable.totals().messages() > 0) {
             long nowMillis = clock.millis();
             AtomicLong firstMillis = new AtomicLong(nowMillis);
-            pendingTable.scanHalfMessages(halvesFromMillis, nowMillis, half -> {
+            pendingTable.scanHalfMessages(halfMessageScanStartMillis, nowMillis, half -> {
                 firstMillis.accumulateAndGet(half.millis(), Math::min);
-                return TransactionCheckScheduler.isParked(nowMillis - half.millis())
-                        && parked.incrementAndGet() < PARKED_MAX;
+                return TransactionCheckScheduler.hasExhaustedChecks(nowMillis - half.millis())
+                        && parked.incrementAndGet() < PARKED_TRANSACTIONS_MAX;
             });
-            halvesFromMillis = Math.max(halvesFromMillis, firstMillis.get() - CLOCK_SKEW_MILLIS);
+            halfMessageScanStartMillis = Math.max(halfMessageScanStartMillis, firstMillis.get() - CLOCK_SKEW_MILLIS);
         }
         return parked.get();
     }

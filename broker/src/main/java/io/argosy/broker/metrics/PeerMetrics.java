@@ -84,7 +84,7 @@ final class PeerMetrics implements Runnable {
                         "argosy.raft.follower.lag.seconds",
                         "Replication lag of the follower in time (leader only)",
                         peer,
-                        now -> followerLag.seconds(now, peer, nanoClock.getAsLong())),
+                        now -> followerLag.lagSeconds(now, peer, nanoClock.getAsLong())),
                 gauge(
                         "argosy.raft.peer.reachable",
                         "1 if the follower responds (leader only)",

@@ -43,26 +43,28 @@ final class SpaceMetrics {
 
         TopicGauges(String topic) {
             gauges = List.of(
-                    gauge(
+                    registerGauge(
                             topic,
                             "stored.bytes",
                             "Log space and saved messages of the topic",
                             TopicSpace::getStoredBytes),
-                    gauge(topic, "unread.bytes", "Size of the topic's unread messages", TopicSpace::getUnreadBytes),
-                    gauge(topic, "saved.bytes", "Size of the topic's saved messages", TopicSpace::getSavedBytes),
-                    gauge(
+                    registerGauge(
+                            topic, "unread.bytes", "Size of the topic's unread messages", TopicSpace::getUnreadBytes),
+                    registerGauge(
+                            topic, "saved.bytes", "Size of the topic's saved messages", TopicSpace::getSavedBytes),
+                    registerGauge(
                             topic,
                             "reserve.share.bytes",
                             "Unread bytes up to which the topic is protected",
                             now -> now.hasShareBytes() ? (double) now.getShareBytes() : Double.NaN),
-                    gauge(
+                    registerGauge(
                             topic,
                             "protected",
                             "1 while the reserve pool has room for the topic's unread messages",
                             now -> !now.hasIsProtected() ? Double.NaN : now.getIsProtected() ? 1 : 0));
         }
 
-        private Gauge gauge(String topic, String name, String description, ToDoubleFunction<TopicSpace> value) {
+        private Gauge registerGauge(String topic, String name, String description, ToDoubleFunction<TopicSpace> value) {
             return Gauge.builder("argosy.topic." + name, () -> value.applyAsDouble(space))
                     .description(description)
                     .tag("topic", topic)
@@ -72,13 +74,14 @@ final class SpaceMetrics {
 
     SpaceMetrics(MeterRegistry registry) {
         this.registry = registry;
-        gauge("argosy.log.limit.bytes", "Size at which the log is full", LogSpace::getLimitBytes);
-        gauge("argosy.log.free.bytes", "The limit of the log minus its size", LogSpace::getFreeBytes);
-        gauge("argosy.reserve.pool.bytes", "Size of the reserve pool", LogSpace::getPoolBytes);
-        gauge("argosy.reserve.pool.used.bytes", "Unread bytes of all protected topics", LogSpace::getPoolUsedBytes);
+        registerGauge("argosy.log.limit.bytes", "Size at which the log is full", LogSpace::getLimitBytes);
+        registerGauge("argosy.log.free.bytes", "The limit of the log minus its size", LogSpace::getFreeBytes);
+        registerGauge("argosy.reserve.pool.bytes", "Size of the reserve pool", LogSpace::getPoolBytes);
+        registerGauge(
+                "argosy.reserve.pool.used.bytes", "Unread bytes of all protected topics", LogSpace::getPoolUsedBytes);
     }
 
-    private void gauge(String name, String description, ToDoubleFunction<LogSpace> value) {
+    private void registerGauge(String name, String description, ToDoubleFunction<LogSpace> value) {
         Gauge.builder(name, () -> value.applyAsDouble(logSpace))
                 .description(description)
                 .register(registry);
@@ -88,7 +91,7 @@ final class SpaceMetrics {
     void refresh(SpaceReporter reporter, TopicCatalog topics) {
         try {
             SpaceReporter.Report report = reporter.recentReport();
-            update(report.log(), report.spaceByTopic(topics.all()));
+            update(report.logSpace(), report.spaceByTopic(topics.all()));
         } catch (UncheckedIOException e) {
             // The scrape must not fail, because the other metrics are what shows that the disk has a problem.
             log.warn("the metrics for log space keep their previous values cause={}", e.getMessage());

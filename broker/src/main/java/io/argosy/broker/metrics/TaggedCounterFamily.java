@@ -20,19 +20,19 @@ final class TaggedCounterFamily {
     private final MeterRegistry registry;
     private final String name;
     private final String description;
-    private final LongBinaryOperator change;
+    private final LongBinaryOperator mergeFunction;
     private final Map<Tags, Series> series = new HashMap<>();
 
     /**
      * Creates an empty family.
      *
-     * @param change computes the value to report from the previous value and the new one
+     * @param mergeFunction computes the value to report from the previous value and the new one
      */
-    TaggedCounterFamily(MeterRegistry registry, String name, String description, LongBinaryOperator change) {
+    TaggedCounterFamily(MeterRegistry registry, String name, String description, LongBinaryOperator mergeFunction) {
         this.registry = registry;
         this.name = name;
         this.description = description;
-        this.change = change;
+        this.mergeFunction = mergeFunction;
     }
 
     synchronized void update(Map<Tags, Long> totals) {
@@ -44,7 +44,7 @@ final class TaggedCounterFamily {
             }
         }
         totals.forEach((tags, total) ->
-                series.computeIfAbsent(tags, this::register).total.accumulateAndGet(total, change));
+                series.computeIfAbsent(tags, this::register).total.accumulateAndGet(total, mergeFunction));
     }
 
     private Series register(Tags tags) {

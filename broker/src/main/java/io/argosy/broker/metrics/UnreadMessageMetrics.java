@@ -21,20 +21,21 @@ public final class UnreadMessageMetrics {
     private static final int TOPICS_MAX = 10_000;
 
     /** The data sources of the metrics. */
-    public record Sources(TopicCatalog topics, UnreadDeletionMonitor deletions, Supplier<List<TopicAtRisk>> atRisk) {}
+    public record Sources(
+            TopicCatalog topics, UnreadDeletionMonitor deletions, Supplier<List<TopicAtRisk>> topicsAtRiskGauge) {}
 
     private final Sources sources;
-    private final TaggedCounterFamily deleted;
-    private final MultiGauge atRisk;
+    private final TaggedCounterFamily deletedCounters;
+    private final MultiGauge topicsAtRiskGauge;
 
     UnreadMessageMetrics(MeterRegistry registry, Sources sources) {
         this.sources = sources;
-        this.deleted = new TaggedCounterFamily(
+        this.deletedCounters = new TaggedCounterFamily(
                 registry,
                 "argosy.topic.deleted.unread",
                 "Messages deleted from queues that no consumer group had started to read",
                 (before, now) -> now);
-        this.atRisk = MultiGauge.builder("argosy.topic.at.risk")
+        this.topicsAtRiskGauge = MultiGauge.builder("argosy.topic.at.risk")
                 .description("1 for a topic whose unread messages nearly fill or exceed its share of the reserve pool")
                 .register(registry);
     }
@@ -51,12 +52,12 @@ public final class UnreadMessageMetrics {
         sources.deletions.topicLosses().stream()
                 .limit(TOPICS_MAX)
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
-        sources.atRisk.get().stream().limit(TOPICS_MAX).forEach(risk -> {
+        sources.topicsAtRiskGauge.get().stream().limit(TOPICS_MAX).forEach(risk -> {
             String topic = risk.topic().name();
             risks.put(topic, riskRow(topic, risk.largestBacklog().topic().name(), 1));
         });
-        deleted.update(counted ? counts : Map.of());
-        atRisk.register(List.copyOf(risks.values()), true);
+        deletedCounters.update(counted ? counts : Map.of());
+        topicsAtRiskGauge.register(List.copyOf(risks.values()), true);
     }
 
     private static MultiGauge.Row<?> riskRow(String topic, String largestTopic, int value) {

@@ -47,18 +47,22 @@ final class BackupReplayer implements Closeable {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
-    private static final long REPORT_NANOS = Duration.ofSeconds(10).toNanos();
-    private static final long FLUSH_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final long REPORT_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final long FLUSH_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     /**
      * How far the replay has come.
      *
      * @param position the last entry, if the log and the state are both at that entry
-     * @param loadedMillis the time of the last entry that was copied; 0 before the first
+     * @param lastReplayedEntryMillis the time of the last entry that was copied; 0 before the first
      * @param problem why the replay does not continue; empty if it does
      */
     record Progress(
-            RestoreState state, int percent, Optional<LogPosition> position, long loadedMillis, String problem) {}
+            RestoreState state,
+            int percent,
+            Optional<LogPosition> position,
+            long lastReplayedEntryMillis,
+            String problem) {}
 
     /**
      * The data of the replica at one moment.
@@ -66,12 +70,12 @@ final class BackupReplayer implements Closeable {
      * @param knownEndIndex the last entry of the backup, as of the last time that it was readable
      * @param users the users and permissions in the replayed state
      */
-    record Replayed(
+    record ReplayResult(
             Progress progress,
             String timeline,
             long knownEndIndex,
             Optional<ReplaceClusterSettings> users,
-            SalvageLoss lost) {}
+            SalvageLoss salvageLoss) {}
 
     /**
      * The size of the log, and of trimmed files whose space can be reclaimed.
@@ -81,7 +85,7 @@ final class BackupReplayer implements Closeable {
     record LogSize(long bytes, long reclaimableBytes, boolean partlyTrimmed) {}
 
     /** A running replay, and the indexes against which its progress is measured. */
-    private record Pass(EntryReader reader, long fromIndex, long endIndex) {}
+    private record ReplayPass(EntryReader reader, long fromIndex, long endIndex) {}
 
     private final RestoreConfig config;
     private final ArchiveOpener archive;
@@ -90,7 +94,7 @@ final class BackupReplayer implements Closeable {
     private final String group;
     private final Duration idleTimeMax;
     private final InstantSource clock;
-    private final Executor readAhead;
+    private final Executor readAheadExecutor;
     private final LongSupplier nanoClock;
 
     /**
@@ -100,7 +104,7 @@ final class BackupReplayer implements Closeable {
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private Optional<ReplayTarget> store = Optional.empty();
-    private Optional<Pass> pass = Optional.empty();
+    private Optional<ReplayPass> pass = Optional.empty();
     private Optional<Timeline> followedTimeline = Optional.empty();
 
     /** When the replay last found entries that were uploaded while it followed the backup. */
@@ -110,9 +114,9 @@ final class BackupReplayer implements Closeable {
     private Optional<String> installFailure = Optional.empty();
 
     private boolean passEndsAtPromotion;
-    private long loadedMillis;
-    private long reportedNanos;
-    private long flushedNanos;
+    private long lastReplayedEntryMillis;
+    private long lastReportNanos;
+    private long lastFlushNanos;
 
     private volatile Progress progress = new Progress(RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
     private volatile LogSize logSize = new LogSize(0, 0, false);
@@ -130,10 +134,10 @@ final class BackupReplayer implements Closeable {
         this.group = dependencies.raft().groupName();
         this.idleTimeMax = PRIMARY_IDLE_MAX.plus(dependencies.backupInterval());
         this.clock = dependencies.clock();
-        this.readAhead = dependencies.readAhead();
+        this.readAheadExecutor = dependencies.readAheadExecutor();
         this.nanoClock = dependencies.nanoClock();
-        this.reportedNanos = nanoClock.getAsLong();
-        this.flushedNanos = reportedNanos;
+        this.lastReportNanos = nanoClock.getAsLong();
+        this.lastFlushNanos = lastReportNanos;
     }
 
     /** Does not block. */
@@ -147,14 +151,14 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Replays one chunk, and returns the time until the next step is due. A failure is reported and retried. */
-    Duration step() {
+    Duration replayStep() {
         lock.lock();
         try {
             if (paused || file.record().hasPromotion()) {
                 return POLL_INTERVAL;
             }
             if (pass.isEmpty()) {
-                startPass(true);
+                startReplayPass(true);
             }
             if (replayNextChunk()) {
                 return Duration.ZERO;
@@ -162,7 +166,7 @@ final class BackupReplayer implements Closeable {
             flushPeriodically();
             return pass.isPresent() ? POLL_INTERVAL : RETRY_DELAY;
         } catch (IOException | RuntimeException e) {
-            failed(e);
+            onReplayFailed(e);
             return RETRY_DELAY;
         } finally {
             lock.unlock();
@@ -172,28 +176,28 @@ final class BackupReplayer implements Closeable {
     /**
      * Replays everything that the backup contains now, up to {@code restore.to}.
      *
-     * @return the data afterwards, whose state is REPLAYING if {@link #step} must first install a checkpoint, or
+     * @return the data afterwards, whose state is REPLAYING if {@link #replayStep} must first install a checkpoint, or
      *     FAILED if the end cannot be reached
      */
-    Replayed catchUp() {
+    ReplayResult catchUp() {
         lock.lock();
         try {
             try {
                 if (progress.state != RESTORE_STATE_READY) {
-                    Optional<Pass> begun = startPass(false);
+                    Optional<ReplayPass> begun = startReplayPass(false);
                     while (begun.isPresent() && replayNextChunk() && openStore().lastIndex() < begun.get().endIndex) {
                         requireRunning();
                     }
                 }
             } catch (IOException | RuntimeException e) {
-                failed(e);
+                onReplayFailed(e);
             }
-            releaseTrimmed();
-            return new Replayed(
+            reclaimTrimmedLogSpace();
+            return new ReplayResult(
                     progress,
                     file.record().getTimeline(),
                     followedTimeline
-                            .map(timeline -> timeline.head().last().index())
+                            .map(timeline -> timeline.head().lastPosition().index())
                             .orElse(0L),
                     store.flatMap(open -> open.state().settings().current()),
                     store.map(open -> SalvageLoss.of(file.record().getLostList(), open.state()))
@@ -204,13 +208,13 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Flushes the store, so that the size of the log no longer includes trimmed entries. */
-    private void releaseTrimmed() {
+    private void reclaimTrimmedLogSpace() {
         try {
             if (store.isPresent()) {
                 write(ReplayTarget::flush);
             }
         } catch (IOException | RuntimeException e) {
-            failed(e);
+            onReplayFailed(e);
         }
     }
 
@@ -235,20 +239,22 @@ final class BackupReplayer implements Closeable {
      *
      * @return whether the data directory is ready for an ordinary start
      */
-    boolean stepTo(Promotion promotion) throws IOException {
+    boolean stepTowardPromotionIndex(Promotion promotion) throws IOException {
         lock.lock();
         try {
             try {
-                if (advanceTo(promotion)) {
+                if (advanceToPromotionIndex(promotion)) {
                     return false;
                 }
             } catch (IOException | RuntimeException e) {
-                log.warn("the leader will send the entries that this replica could not replay reason={}", reason(e));
+                log.warn(
+                        "the leader will send the entries that this replica could not replay reason={}",
+                        describeFailure(e));
             }
             finish(promotion);
             return true;
         } catch (IOException | RuntimeException e) {
-            failed(e);
+            onReplayFailed(e);
             closeStore();
             throw e;
         } finally {
@@ -256,7 +262,7 @@ final class BackupReplayer implements Closeable {
         }
     }
 
-    private boolean advanceTo(Promotion promotion) throws IOException {
+    private boolean advanceToPromotionIndex(Promotion promotion) throws IOException {
         long endIndex = promotion.getEndIndex();
         if (!passEndsAtPromotion) {
             passEndsAtPromotion = true;
@@ -267,7 +273,7 @@ final class BackupReplayer implements Closeable {
             }
             Timeline timeline = timeline(UUID.fromString(promotion.getTimeline()));
             if (storeMatchesTimeline(timeline)) {
-                read(timeline, endIndex, endIndex);
+                openReplayPass(timeline, endIndex, endIndex);
             }
         }
         return pass.isPresent() && replayNextChunk();
@@ -293,9 +299,9 @@ final class BackupReplayer implements Closeable {
      *
      * @return empty if a checkpoint is necessary but may not be installed
      */
-    private Optional<Pass> startPass(boolean mayInstall) throws IOException {
+    private Optional<ReplayPass> startReplayPass(boolean mayInstall) throws IOException {
         pass = Optional.empty();
-        if (config.to().isEmpty()) {
+        if (config.targetTime().isEmpty()) {
             // Open the store before the backup, so that a standby can be promoted while the backup is unreachable.
             boolean unused = hasDataUpTo(Long.MAX_VALUE);
         }
@@ -316,28 +322,28 @@ final class BackupReplayer implements Closeable {
                 if (installFailure.isPresent()) {
                     throw new IOException("the replay cannot start again from a checkpoint: " + installFailure.get());
                 }
-                report(RESTORE_STATE_REPLAYING, 0, "");
+                reportProgress(RESTORE_STATE_REPLAYING, 0, "");
                 return Optional.empty();
             }
             try {
                 installCheckpoint(timeline, plan, 0);
             } catch (IOException | RuntimeException e) {
-                installFailure = Optional.of(reason(e));
+                installFailure = Optional.of(describeFailure(e));
                 throw e;
             }
-        } else if (loadedMillis == 0) {
+        } else if (lastReplayedEntryMillis == 0) {
             log.info(
                     "resuming the replay timeline={} afterIndex={}",
                     timeline.id(),
                     openStore().lastIndex());
         }
         installFailure = Optional.empty();
-        return Optional.of(read(timeline, limit, plan.end().index()));
+        return Optional.of(openReplayPass(timeline, limit, plan.end().index()));
     }
 
     private RestorePlan plan(Timeline timeline) throws IOException {
-        return config.to().isPresent()
-                ? timeline.planRestoreAt(config.to().get().toEpochMilli())
+        return config.targetTime().isPresent()
+                ? timeline.planRestoreAt(config.targetTime().get().toEpochMilli())
                 : timeline.planLatestRestore();
     }
 
@@ -349,22 +355,23 @@ final class BackupReplayer implements Closeable {
             throw new ArchiveException(
                     "entry " + lostIndex + " is lost and no usable checkpoint follows it, so nothing after "
                             + Instant.ofEpochMilli(openStore().state().machine().entryTimeMillis()) + " can be salvaged"
-                            + (config.to().isPresent()
+                            + (config.targetTime().isPresent()
                                     ? ": set restore.to to an earlier time, or to one after the next checkpoint"
                                     : ""));
         }
         installCheckpoint(timeline, plan, lostIndex);
-        read(timeline, lastIndexToReplay(plan), plan.end().index());
+        openReplayPass(timeline, lastIndexToReplay(plan), plan.end().index());
     }
 
     private long lastIndexToReplay(RestorePlan plan) {
-        return config.to().isPresent() ? plan.end().index() : Long.MAX_VALUE;
+        return config.targetTime().isPresent() ? plan.end().index() : Long.MAX_VALUE;
     }
 
-    private Pass read(Timeline timeline, long limit, long endIndex) throws IOException {
+    private ReplayPass openReplayPass(Timeline timeline, long limit, long endIndex) throws IOException {
         ReplayTarget open = openStore();
         file.update(record -> record.setTimeline(timeline.id().toString()));
-        Pass begun = new Pass(timeline.read(open.lastIndex() + 1, limit, readAhead), open.firstIndex() - 1, endIndex);
+        ReplayPass begun = new ReplayPass(
+                timeline.read(open.lastIndex() + 1, limit, readAheadExecutor), open.firstIndex() - 1, endIndex);
         pass = Optional.of(begun);
         followedTimeline = Optional.of(timeline);
         return begun;
@@ -380,9 +387,9 @@ final class BackupReplayer implements Closeable {
         }
         Timeline current = BackupView.currentTimeline(
                         archive.open(), file.membership().orElseThrow().groupUuid())
-                .orElseThrow(() -> new ArchiveException(config.from() + " contains no backup of broker group " + group
-                        + ": check restore.from and group"));
-        long toMillis = config.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+                .orElseThrow(() -> new ArchiveException(config.backupUrl() + " contains no backup of broker group "
+                        + group + ": check restore.from and group"));
+        long toMillis = config.targetTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         if (current.head().createdMillis() <= toMillis) {
             requireCheckpoint(current);
             return current;
@@ -402,7 +409,7 @@ final class BackupReplayer implements Closeable {
         // Otherwise the plan of the earlier one fails, and names the nearest restorable time.
         Timeline earlier = begun.get(begun.size() - 1);
         return current.planRestoreAt(toMillis).end().timeMillis()
-                        < earlier.head().last().timeMillis()
+                        < earlier.head().lastPosition().timeMillis()
                 ? earlier
                 : current;
     }
@@ -418,7 +425,7 @@ final class BackupReplayer implements Closeable {
         if (earlier.isPresent()) {
             throw new ArchiveException(
                     "the current timeline of the backup has no checkpoint yet. An earlier one ends at "
-                            + earlier.get().head().last().time() + ": to restore it, set restore.timeline to "
+                            + earlier.get().head().lastPosition().time() + ": to restore it, set restore.timeline to "
                             + earlier.get().id());
         }
     }
@@ -426,7 +433,7 @@ final class BackupReplayer implements Closeable {
     private Timeline timeline(UUID id) throws IOException {
         return archive.open()
                 .timeline(id)
-                .orElseThrow(() -> new ArchiveException(config.from() + " contains no timeline " + id
+                .orElseThrow(() -> new ArchiveException(config.backupUrl() + " contains no timeline " + id
                         + " of broker group " + group + ": 'argosy backup verify' lists them"));
     }
 
@@ -458,10 +465,10 @@ final class BackupReplayer implements Closeable {
     /** Returns whether the timeline has all entries after one index and up to another, which may be the same. */
     static boolean containsRange(JournalHead head, long afterIndex, long toIndex) {
         return head.start().index() <= afterIndex
-                && toIndex <= head.last().index()
+                && toIndex <= head.lastPosition().index()
                 && head.gaps().stream()
                         .noneMatch(gap -> afterIndex < gap.resumeAfter().index()
-                                && gap.last().index() < toIndex);
+                                && gap.lastBeforeGap().index() < toIndex);
     }
 
     /**
@@ -491,24 +498,24 @@ final class BackupReplayer implements Closeable {
             }
         }
         replaceStore(
-                lostIndex > 0 && plan.previous().index() < Salvage.BASE_INDEX
+                lostIndex > 0 && plan.positionBeforeFirstEntry().index() < Salvage.BASE_INDEX
                         ? timeline.positionAt(Salvage.BASE_INDEX)
-                        : plan.previous(),
+                        : plan.positionBeforeFirstEntry(),
                 true);
         log.info(
                 "replaying the backup timeline={} checkpointIndex={} fromIndex={} toIndex={}",
                 timeline.id(),
                 plan.checkpoint().index(),
-                plan.previous().index() + 1,
+                plan.positionBeforeFirstEntry().index() + 1,
                 plan.end().index());
     }
 
     private void download(Timeline timeline, RestorePlan plan) throws IOException {
         long sizeBytes = plan.checkpoint().sizeBytes();
-        Progress downloading = new Progress(RESTORE_STATE_REPLAYING, 0, Optional.empty(), loadedMillis, "");
+        Progress downloading = new Progress(RESTORE_STATE_REPLAYING, 0, Optional.empty(), lastReplayedEntryMillis, "");
         // A retry keeps showing the earlier failure, unless it has been running for a while.
         progress = progress.state == RESTORE_STATE_FAILED ? progress : downloading;
-        reportedNanos = nanoClock.getAsLong();
+        lastReportNanos = nanoClock.getAsLong();
         storage.download(timeline, plan.checkpoint(), doneBytes -> {
             requireRunning();
             if (isReportDue()) {
@@ -528,16 +535,17 @@ final class BackupReplayer implements Closeable {
 
     /** Replays the next chunk, and returns whether there was one. */
     private boolean replayNextChunk() throws IOException {
-        Pass current = pass.orElseThrow();
+        ReplayPass current = pass.orElseThrow();
         EntryReader.Result result = current.reader.next();
         if (result instanceof EntryReader.Entries chunk) {
             write(open -> Salvage.append(chunk.entries(), open, file));
             if (openStore().lastIndex()
-                    < chunk.previous().index() + chunk.entries().size()) {
+                    < chunk.previousPosition().index() + chunk.entries().size()) {
                 restartAfter(openStore().lastIndex() + 1);
                 return true;
             }
-            loadedMillis = chunk.entries().get(chunk.entries().size() - 1).timeMillis();
+            lastReplayedEntryMillis =
+                    chunk.entries().get(chunk.entries().size() - 1).timeMillis();
             if (openStore().lastIndex() > current.endIndex || lastNewEntryNanos.isPresent()) {
                 lastNewEntryNanos = OptionalLong.of(nanoClock.getAsLong());
             }
@@ -546,16 +554,16 @@ final class BackupReplayer implements Closeable {
         }
         write(ReplayTarget::sync);
         if (result instanceof EntryReader.Finished) {
-            report(RESTORE_STATE_READY, 100, "");
+            reportProgress(RESTORE_STATE_READY, 100, "");
         } else if (result instanceof EntryReader.UpToDate) {
-            report(RESTORE_STATE_FOLLOWING, 100, idleReason());
+            reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Sealed) {
             pass = Optional.empty();
-            report(RESTORE_STATE_FOLLOWING, 100, idleReason());
+            reportProgress(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Unavailable gap) {
             pass = Optional.empty();
-            report(
-                    openStore().isConsistent() && config.to().isEmpty()
+            reportProgress(
+                    openStore().isConsistent() && config.targetTime().isEmpty()
                             ? RESTORE_STATE_FOLLOWING
                             : RESTORE_STATE_REPLAYING,
                     progress.percent,
@@ -578,40 +586,41 @@ final class BackupReplayer implements Closeable {
                 ? Duration.ofNanos(nanoClock.getAsLong() - lastNewEntryNanos.getAsLong())
                 : Duration.ofMillis(clock.millis() - head.writtenMillis());
         return silence.compareTo(idleTimeMax) > 0
-                ? "the backup has no entry after " + head.last().time()
+                ? "the backup has no entry after " + head.lastPosition().time()
                         + ": the primary is down, its backup is off or failing, or it writes to another store"
                 : "";
     }
 
-    private void reportReplayed(Pass current) throws IOException {
+    private void reportReplayed(ReplayPass current) throws IOException {
         long lastIndex = openStore().lastIndex();
         if (lastIndex >= current.endIndex) {
-            boolean hasTarget = config.to().isPresent();
-            report(hasTarget ? RESTORE_STATE_READY : RESTORE_STATE_FOLLOWING, 100, hasTarget ? "" : idleReason());
+            boolean hasTarget = config.targetTime().isPresent();
+            reportProgress(
+                    hasTarget ? RESTORE_STATE_READY : RESTORE_STATE_FOLLOWING, 100, hasTarget ? "" : idleReason());
             return;
         }
         int percent = (int) (100 * (lastIndex - current.fromIndex) / (current.endIndex - current.fromIndex));
-        report(RESTORE_STATE_REPLAYING, percent, "");
+        reportProgress(RESTORE_STATE_REPLAYING, percent, "");
         if (isReportDue()) {
             log.info(
                     "replaying percent={} index={} endIndex={} time={}",
                     percent,
                     lastIndex,
                     current.endIndex,
-                    Instant.ofEpochMilli(loadedMillis));
+                    Instant.ofEpochMilli(lastReplayedEntryMillis));
         }
     }
 
-    private void report(RestoreState state, int percent, String problem) {
+    private void reportProgress(RestoreState state, int percent, String problem) {
         Optional<LogPosition> position = store.filter(ReplayTarget::isConsistent)
                 .map(open -> new LogPosition(
                         open.lastIndex(),
                         open.lastTerm(),
                         open.state().machine().entryTimeMillis(),
                         0));
-        position.ifPresent(last -> loadedMillis = last.timeMillis());
+        position.ifPresent(last -> lastReplayedEntryMillis = last.timeMillis());
         Progress before = progress;
-        progress = new Progress(state, percent, position, loadedMillis, problem);
+        progress = new Progress(state, percent, position, lastReplayedEntryMillis, problem);
         if (!problem.isEmpty() && !problem.equals(before.problem)) {
             if (state == RESTORE_STATE_FAILED) {
                 log.error("the replay has stopped and will be retried: {}", problem);
@@ -621,27 +630,27 @@ final class BackupReplayer implements Closeable {
         } else if (state != before.state && percent == 100 && problem.isEmpty()) {
             log.info(
                     "replayed the backup: 'argosy backup promote' starts the broker group time={} index={} follows={}",
-                    Instant.ofEpochMilli(loadedMillis),
+                    Instant.ofEpochMilli(lastReplayedEntryMillis),
                     position.map(LogPosition::index).orElse(0L),
-                    config.to().isEmpty());
+                    config.targetTime().isEmpty());
         }
     }
 
-    private void failed(Exception failure) {
+    private void onReplayFailed(Exception failure) {
         pass = Optional.empty();
         if (stopping) {
             return;
         }
         boolean damaged =
                 failure instanceof DamagedObjectException || failure.getCause() instanceof DamagedObjectException;
-        String reason = reason(failure) + (damaged && !config.salvage() ? Salvage.ADVICE : "");
+        String reason = describeFailure(failure) + (damaged && !config.salvage() ? Salvage.OPERATOR_ADVICE : "");
         if (failure instanceof RuntimeException && !reason.equals(progress.problem)) {
             log.warn("the replay failed", failure);
         }
-        report(RESTORE_STATE_FAILED, progress.percent, reason);
+        reportProgress(RESTORE_STATE_FAILED, progress.percent, reason);
     }
 
-    static String reason(Exception failure) {
+    static String describeFailure(Exception failure) {
         // A store explains its failure in the message. Other exceptions, such as NoSuchFileException, need their name.
         if (failure instanceof ArchiveException || failure.getClass() == IOException.class) {
             return String.valueOf(failure.getMessage());
@@ -652,14 +661,14 @@ final class BackupReplayer implements Closeable {
 
     private boolean isReportDue() {
         long now = nanoClock.getAsLong();
-        boolean due = now - reportedNanos >= REPORT_NANOS;
-        reportedNanos = due ? now : reportedNanos;
+        boolean due = now - lastReportNanos >= REPORT_INTERVAL_NANOS;
+        lastReportNanos = due ? now : lastReportNanos;
         return due;
     }
 
     private void flushPeriodically() throws IOException {
-        if (nanoClock.getAsLong() - flushedNanos >= FLUSH_NANOS) {
-            flushedNanos = nanoClock.getAsLong();
+        if (nanoClock.getAsLong() - lastFlushNanos >= FLUSH_INTERVAL_NANOS) {
+            lastFlushNanos = nanoClock.getAsLong();
             write(ReplayTarget::flush);
         }
     }

@@ -13,28 +13,30 @@ import java.util.UUID;
  * The timelines of a backup, as read for one run of the promotion checks.
  *
  * @param restoredTimeline the timeline that the replica has replayed
- * @param current the timeline that the original broker group writes or last wrote, which a take-over seals
+ * @param currentTimeline the timeline that the original broker group writes or last wrote, which a take-over seals
  * @param highestTerm the highest Raft term in any readable timeline
  * @param ambiguityReason why another timeline could be the current one; empty if none can
  */
-record BackupView(Timeline restoredTimeline, Timeline current, long highestTerm, Optional<String> ambiguityReason) {
+record BackupView(
+        Timeline restoredTimeline, Timeline currentTimeline, long highestTerm, Optional<String> ambiguityReason) {
 
     /** Reads the backup for the restored broker group {@code self}. */
     static BackupView read(Archive archive, UUID restoredId, UUID self) throws IOException {
         Timeline restored = archive.timeline(restoredId)
                 .orElseThrow(() -> new IOException("restore.from does not contain timeline " + restoredId));
         JournalHead head = restored.head();
-        long highestTerm = head.last().term();
+        long highestTerm = head.lastPosition().term();
         try {
             for (Timeline timeline : archive.timelines()) {
-                highestTerm = Math.max(highestTerm, timeline.head().last().term());
+                highestTerm =
+                        Math.max(highestTerm, timeline.head().lastPosition().term());
             }
             Timeline current = head.seal().isEmpty()
                     ? restored
                     : currentTimeline(archive, self).orElse(restored);
             return new BackupView(restored, current, highestTerm, Optional.empty());
         } catch (ArchiveException e) {
-            return new BackupView(restored, restored, highestTerm, Optional.of(BackupReplayer.reason(e)));
+            return new BackupView(restored, restored, highestTerm, Optional.of(BackupReplayer.describeFailure(e)));
         }
     }
 
@@ -61,8 +63,8 @@ record BackupView(Timeline restoredTimeline, Timeline current, long highestTerm,
                 .isPresent();
     }
 
-    boolean restoresCurrent() {
-        return restoredTimeline.id().equals(current.id());
+    boolean restoresCurrentTimeline() {
+        return restoredTimeline.id().equals(currentTimeline.id());
     }
 
     /**
@@ -70,22 +72,22 @@ record BackupView(Timeline restoredTimeline, Timeline current, long highestTerm,
      *
      * @param self the restored broker group
      */
-    Optional<ReplaceClusterSettings> usersAfter(long index, UUID self) throws IOException {
+    Optional<ReplaceClusterSettings> userSettingsAfter(long index, UUID self) throws IOException {
         JournalHead head = restoredTimeline.head();
         if (ambiguityReason.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
             throw new ArchiveException(ambiguityReason.get());
         }
         // The users that a timeline inherits enter its log with the second entry after the fork.
         long containedFrom = Math.max(
-                head.usersIndex().orElse(0),
+                head.userTableLogIndex().orElse(0),
                 head.parent().map(fork -> fork.index() + 2).orElse(0L));
-        Timeline source = current.head().usersIndex().isPresent() ? current : restoredTimeline;
+        Timeline source = currentTimeline.head().userTableLogIndex().isPresent() ? currentTimeline : restoredTimeline;
         try {
-            return source.newestUsers().map(ReplaceClusterSettings::decode);
+            return source.newestUserTable().map(ReplaceClusterSettings::decode);
         } catch (ArchiveException e) {
-            if (restoresCurrent()
+            if (restoresCurrentTimeline()
                     && containedFrom <= index
-                    && source.head().usersIndex().equals(head.usersIndex())) {
+                    && source.head().userTableLogIndex().equals(head.userTableLogIndex())) {
                 return Optional.empty();
             }
             throw e;

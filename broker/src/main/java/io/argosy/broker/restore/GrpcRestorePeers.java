@@ -36,7 +36,7 @@ public final class GrpcRestorePeers implements RestorePeers, AutoCloseable {
     public GrpcRestorePeers(SortedMap<Integer, HostPort> addresses, PeerProver prover, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.addresses = addresses;
-        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+        this.channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
     }
 
     @Override

@@ -12,7 +12,7 @@ import io.argosy.broker.leader.access.ClusterSettingsConverter;
 import io.argosy.broker.protocol.admin.AuditRecorder;
 import io.argosy.broker.protocol.admin.ClusterSettingsDiff;
 import io.argosy.broker.restore.BackupReplayer.Progress;
-import io.argosy.broker.restore.BackupReplayer.Replayed;
+import io.argosy.broker.restore.BackupReplayer.ReplayResult;
 import io.argosy.broker.restore.PromotionChecks.Result;
 import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.Command;
@@ -64,9 +64,9 @@ record Promoter(
      * of one backup do not issue the same tickets. RocketMQ's message IDs have 42 bits for the index, which allows for
      * about 900 successive restores.
      */
-    private static final long TICKET_SHIFT_MIN = 1L << 30;
+    private static final long PENDING_MESSAGE_TICKET_SHIFT_MIN = 1L << 30;
 
-    private static final long TICKET_SHIFT_MAX = 1L << 33;
+    private static final long PENDING_MESSAGE_TICKET_SHIFT_MAX = 1L << 33;
 
     /** Runs the checks without promoting. */
     PromotionReport check(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
@@ -92,12 +92,12 @@ record Promoter(
         if (!file.record().hasPromotion()) {
             try {
                 if (request.getTakeOver()) {
-                    seal(request, requirePassed(runChecks(request, () -> peers)));
+                    sealBackupTimeline(request, requireChecksPassed(runChecks(request, () -> peers)));
                 }
                 checkAndPropose(request, caller);
             } catch (IOException | RuntimeException e) {
                 if (file.record().getFenced()) {
-                    throw new IOException(BackupReplayer.reason(e) + "; " + FENCED_NOTICE, e);
+                    throw new IOException(BackupReplayer.describeFailure(e) + "; " + FENCED_NOTICE, e);
                 }
                 throw e;
             }
@@ -138,7 +138,7 @@ record Promoter(
             List<Peer> paused = dependencies.peers().queryState(true);
             // After a failed replay, the longest replica sets the end, and it may have finished a chunk since the
             // pause.
-            Result checked = requirePassed(runChecks(
+            Result checked = requireChecksPassed(runChecks(
                     request,
                     () -> replayer.progress().state() == RestoreState.RESTORE_STATE_FAILED
                             ? dependencies.peers().queryState(true)
@@ -156,18 +156,22 @@ record Promoter(
     private Result runChecks(PromoteStandbyRequest request, Supplier<List<Peer>> peers)
             throws PromotionRejectedException, IOException {
         requireReplayed(replayer.progress());
-        Replayed replayed = replayer.catchUp();
+        ReplayResult replayed = replayer.catchUp();
         requireReplayed(replayed.progress());
         List<Peer> responses = peers.get();
         return new PromotionChecks(
-                        inspector, request, file.membership().orElseThrow(), replayed, agreement.members(responses))
+                        inspector,
+                        request,
+                        file.membership().orElseThrow(),
+                        replayed,
+                        agreement.memberStates(responses))
                 .run(responses);
     }
 
     /** Rejects the request if the replica has no data that could be checked. */
     private void requireReplayed(Progress progress) throws PromotionRejectedException {
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED
-                && (dependencies.config().to().isPresent()
+                && (dependencies.config().targetTime().isPresent()
                         || progress.position().map(LogPosition::index).orElse(0L) == 0)) {
             throw rejection("the replay has stopped: " + progress.problem(), false);
         }
@@ -179,8 +183,8 @@ record Promoter(
         }
     }
 
-    private Result requirePassed(Result checked) throws PromotionRejectedException {
-        Optional<String> failures = PromotionReports.failures(checked.report());
+    private Result requireChecksPassed(Result checked) throws PromotionRejectedException {
+        Optional<String> failures = PromotionReports.describeFailures(checked.report());
         if (failures.isPresent()) {
             throw rejection(failures.get(), checked.report().getFenced());
         }
@@ -196,40 +200,43 @@ record Promoter(
      * Seals the timeline that was checked. The original broker group stops at its next access to the backup. If another
      * write prevents the seal, the second run of the checks reports it.
      */
-    private void seal(PromoteStandbyRequest request, Result checked) throws IOException {
+    private void sealBackupTimeline(PromoteStandbyRequest request, Result checked) throws IOException {
         UUID self = file.membership().orElseThrow().groupUuid();
-        UUID timeline = checked.backup().orElseThrow().current().id();
+        UUID timeline = checked.backup().orElseThrow().currentTimeline().id();
         Seal seal = new Seal(Seal.Reason.TAKE_OVER, self, checked.nowMillis());
         try {
             Archive archive = dependencies.archive().open();
             JournalHead head = request.getExpectedMark().isEmpty()
                     ? archive.seal(timeline, seal)
-                    : archive.sealAtMark(HandOverMark.parse(request.getExpectedMark()), seal);
+                    : archive.sealIfHandOverActive(HandOverMark.parse(request.getExpectedMark()), seal);
             file.update(record -> record.setFenced(BackupView.isSealedBy(head, self)));
         } catch (IOException e) {
             throw new IOException(
-                    BackupReplayer.reason(e) + "; the seal may have been written, so the primary may be fenced", e);
+                    BackupReplayer.describeFailure(e)
+                            + "; the seal may have been written, so the primary may be fenced",
+                    e);
         }
     }
 
     private Promotion propose(PromoteStandbyRequest request, Result checked, PassedOnBy caller) {
         boolean takeOver = request.getTakeOver();
         String timeline = checked.replayed().timeline();
-        LogPosition end = checked.end();
+        LogPosition end = checked.logEnd();
         long nowMillis = checked.nowMillis();
-        List<PromotionCheck> losses = PromotionReports.checksWith(checked.report(), CheckResult.CHECK_RESULT_ACCEPTED);
+        List<PromotionCheck> losses =
+                PromotionReports.checksWithResult(checked.report(), CheckResult.CHECK_RESULT_ACCEPTED);
         List<Command> commands = new ArrayList<>();
         commands.add(new MarkRestored(
                 nowMillis,
-                dependencies.random().nextLong(TICKET_SHIFT_MIN, TICKET_SHIFT_MAX),
+                dependencies.random().nextLong(PENDING_MESSAGE_TICKET_SHIFT_MIN, PENDING_MESSAGE_TICKET_SHIFT_MAX),
                 takeOver ? Optional.of(UUID.fromString(timeline)) : Optional.empty()));
-        List<LostEntries> lost = checked.replayed().lost().entries();
+        List<LostEntries> lost = checked.replayed().salvageLoss().entries();
         if (dependencies.config().salvage() || !lost.isEmpty()) {
-            commands.addAll(Salvage.commands(lost, nowMillis));
+            commands.addAll(Salvage.postSalvageCommands(lost, nowMillis));
         }
-        if (checked.newerUsers().isPresent()) {
-            commands.addAll(installUsers(
-                    checked.replayed().users(), checked.newerUsers().get(), caller, nowMillis));
+        if (checked.newerUserSettings().isPresent()) {
+            commands.addAll(commandsToInstallUsers(
+                    checked.replayed().users(), checked.newerUserSettings().get(), caller, nowMillis));
         }
         ChangeNote event = ChangeNote.newBuilder()
                 .setKind(NoteKind.NOTE_KIND_CHANGE)
@@ -261,8 +268,8 @@ record Promoter(
                 .setWarning(losses.stream().map(PromotionCheck::getDetail).collect(Collectors.joining("; ")))
                 .setReplacedGroupUuid(checked.backup()
                         .filter(view -> takeOver)
-                        .map(view -> DescribeClusterService.bytes(
-                                view.current().head().owner().groupUuid()))
+                        .map(view -> DescribeClusterService.uuidToBytes(
+                                view.currentTimeline().head().owner().groupUuid()))
                         .orElse(ByteString.EMPTY))
                 .build();
     }
@@ -271,7 +278,7 @@ record Promoter(
      * Returns the commands that install the newest users and permissions, so that a user who was revoked after the
      * restored time stays revoked. The restore discards the audit events of those changes, so they are recorded again.
      */
-    private static List<Command> installUsers(
+    private static List<Command> commandsToInstallUsers(
             Optional<ReplaceClusterSettings> restored,
             ReplaceClusterSettings newest,
             PassedOnBy caller,

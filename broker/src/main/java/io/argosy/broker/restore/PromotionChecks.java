@@ -10,7 +10,7 @@ import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.leader.retention.LogCapacity;
 import io.argosy.broker.leader.retention.RetentionConfig;
-import io.argosy.broker.restore.BackupReplayer.Replayed;
+import io.argosy.broker.restore.BackupReplayer.ReplayResult;
 import io.argosy.broker.restore.RestorePeers.Inspection;
 import io.argosy.broker.restore.RestorePeers.Peer;
 import io.argosy.broker.state.command.ReplaceClusterSettings;
@@ -50,15 +50,15 @@ final class PromotionChecks {
      * The report, and the checked values from which the promotion is built.
      *
      * @param backup empty if the backup is unreadable
-     * @param newerUsers the users and permissions that replace the replayed ones
+     * @param newerUserSettings the users and permissions that replace the replayed ones
      * @param nowMillis the time on which the replicas agree
      */
     record Result(
             PromotionReport report,
-            Replayed replayed,
-            LogPosition end,
+            ReplayResult replayed,
+            LogPosition logEnd,
             Optional<BackupView> backup,
-            Optional<ReplaceClusterSettings> newerUsers,
+            Optional<ReplaceClusterSettings> newerUserSettings,
             long nowMillis) {}
 
     private final RestoringReplica.Dependencies dependencies;
@@ -66,8 +66,8 @@ final class PromotionChecks {
     private final ReplicaInspector inspector;
     private final PromoteStandbyRequest request;
     private final Membership membership;
-    private final Replayed replayed;
-    private final List<SyncStandbyResponse> members;
+    private final ReplayResult replayed;
+    private final List<SyncStandbyResponse> memberStates;
 
     private final SortedMap<Integer, ReplicaFacts> replicas = new TreeMap<>();
 
@@ -77,24 +77,24 @@ final class PromotionChecks {
     private final List<String> failedInspections = new ArrayList<>();
     private Optional<BackupView> backup = Optional.empty();
     private Optional<IOException> backupFailure = Optional.empty();
-    private Optional<ReplaceClusterSettings> newerUsers = Optional.empty();
-    private LogPosition end;
+    private Optional<ReplaceClusterSettings> newerUserSettings = Optional.empty();
+    private LogPosition logEnd;
 
-    /** @param members the responses of the other replicas that take part in this restore */
+    /** @param memberStates the responses of the other replicas that take part in this restore */
     PromotionChecks(
             ReplicaInspector inspector,
             PromoteStandbyRequest request,
             Membership membership,
-            Replayed replayed,
-            List<SyncStandbyResponse> members) {
+            ReplayResult replayed,
+            List<SyncStandbyResponse> memberStates) {
         this.dependencies = inspector.dependencies();
         this.config = dependencies.config();
         this.inspector = inspector;
         this.request = request;
         this.membership = membership;
         this.replayed = replayed;
-        this.members = members;
-        this.end = replayed.progress().position().orElseThrow();
+        this.memberStates = memberStates;
+        this.logEnd = replayed.progress().position().orElseThrow();
     }
 
     /** Runs the checks, given the responses of all other replicas. */
@@ -107,31 +107,32 @@ final class PromotionChecks {
             backupFailure = Optional.of(e);
         }
         PromotionCheck.Builder users = checkUsers();
-        Optional<ReplaceClusterSettings> effective = newerUsers.or(replayed::users);
+        Optional<ReplaceClusterSettings> effective = newerUserSettings.or(replayed::users);
         ClusterSettings settings = effective.isPresent()
                 ? ClusterSettings.parseFrom(effective.get().content().duplicate())
                 : ClusterSettings.getDefaultInstance();
         var inspection = InspectStandbyRequest.newBuilder().addAllLockedKeys(settings.getLockedKeysList());
-        PromotionCheck.Builder owner = checkStoreOwner(inspection.build());
+        PromotionCheck.Builder owner = checkBackupStoreOwner(inspection.build());
         if (replicas.isEmpty()) {
-            inspectAll(inspection.build());
+            inspectAllReplicas(inspection.build());
         }
         PromotionReport.Builder report = PromotionReport.newBuilder()
                 .addChecks(replicas(peers).setName("replicas"))
                 .addChecks(checkReplay().setName(REPLAY_CHECK))
-                .addChecks(checkHandOverMark().setName("hand-over-mark"))
+                .addChecks(checkPrimaryHandedOver().setName("hand-over-mark"))
                 .addChecks(owner.setName("store-owner"))
-                .addChecks(secret(settings).setName("cluster-secret"))
+                .addChecks(checkUserSecretsDecryptable(settings).setName("cluster-secret"))
                 .addChecks(users.setName("users"))
                 .addChecks(checkSpace().setName("free-space"))
                 .addChecks(checkClocks().setName("clocks"))
                 .setTimeline(replayed.timeline())
-                .setEndIndex(end.index())
-                .setEndMillis(end.timeMillis())
+                .setEndIndex(logEnd.index())
+                .setEndMillis(logEnd.timeMillis())
                 .setFenced(isFenced());
-        checkSalvage().ifPresent(check -> report.addChecks(check.setName("salvage")));
-        config.to().ifPresent(time -> report.addChecks(checkRestoreTime(time).setName("restore-time")));
-        return new Result(report.build(), replayed, end, backup, newerUsers, nowMillis());
+        checkSalvageLoss().ifPresent(check -> report.addChecks(check.setName("salvage")));
+        config.targetTime()
+                .ifPresent(time -> report.addChecks(checkRestoreTime(time).setName("restore-time")));
+        return new Result(report.build(), replayed, logEnd, backup, newerUserSettings, nowMillis());
     }
 
     private boolean hasReplayFailed() {
@@ -139,24 +140,25 @@ final class PromotionChecks {
     }
 
     private boolean isFenced() {
-        return backup.filter(view -> BackupView.isSealedBy(view.current().head(), membership.groupUuid()))
+        return backup.filter(
+                        view -> BackupView.isSealedBy(view.currentTimeline().head(), membership.groupUuid()))
                 .isPresent();
     }
 
     /** If this replica cannot read the rest of the backup, another one may have replayed more. */
     private void extendToLongestReplica() {
-        for (SyncStandbyResponse other : members) {
+        for (SyncStandbyResponse other : memberStates) {
             RestoreInfo info = other.getInfo();
             if (hasReplayFailed()
                     && other.getRecord().getTimeline().equals(replayed.timeline())
-                    && info.getReplayedIndex() > end.index()) {
-                end = new LogPosition(info.getReplayedIndex(), other.getReplayedTerm(), info.getReplayedMillis(), 0);
+                    && info.getReplayedIndex() > logEnd.index()) {
+                logEnd = new LogPosition(info.getReplayedIndex(), other.getReplayedTerm(), info.getReplayedMillis(), 0);
             }
         }
     }
 
-    private void inspectAll(InspectStandbyRequest inspection) {
-        List<Integer> ids = members.stream()
+    private void inspectAllReplicas(InspectStandbyRequest inspection) {
+        List<Integer> ids = memberStates.stream()
                 .filter(member -> member.getInfo().getChecksPromotion())
                 .map(SyncStandbyResponse::getReplicaId)
                 .toList();
@@ -184,14 +186,14 @@ final class PromotionChecks {
                 .map(peer -> peer.name() + " " + uncheckedReason(peer))
                 .collect(Collectors.joining("; "));
         String ofAll = " of " + membership.voters().size() + " replicas";
-        if (members.size() + 1 < membership.majority()) {
+        if (memberStates.size() + 1 < membership.majority()) {
             return failed("a promotion needs " + membership.majority() + ofAll + ": " + unchecked);
         }
         if (!failedInspections.isEmpty()) {
             return failed(String.join("; ", failedInspections) + ": run the command again, or stop that replica");
         }
-        long targetMillis = config.to().map(Instant::toEpochMilli).orElse(0L);
-        for (SyncStandbyResponse member : members) {
+        long targetMillis = config.targetTime().map(Instant::toEpochMilli).orElse(0L);
+        for (SyncStandbyResponse member : memberStates) {
             if (member.getInfo().getTargetMillis() != targetMillis) {
                 return failed("replica " + member.getReplicaId()
                         + " has another time in restore.to: use the same value and time zone on all replicas");
@@ -201,7 +203,7 @@ final class PromotionChecks {
     }
 
     private String uncheckedReason(Peer peer) {
-        if (peer.restoreState().filter(members::contains).isPresent()) {
+        if (peer.restoreState().filter(memberStates::contains).isPresent()) {
             return "runs an older version";
         }
         return peer.failure().isEmpty() ? "is not part of this restore" : peer.failure();
@@ -211,40 +213,42 @@ final class PromotionChecks {
      * Returns whether this is a copy of a standby that cannot reach its store. An outage of the store must not prevent a
      * failover, so {@code --copy} accepts the loss of uploads that the standby has never seen.
      */
-    private boolean isCopyWithoutStore() {
+    private boolean isCopyWithUnreachableBackupStore() {
         return !request.getTakeOver()
-                && config.to().isEmpty()
+                && config.targetTime().isEmpty()
                 && backupFailure
                         .filter(failure -> !(failure instanceof ArchiveException))
                         .isPresent();
     }
 
     private String unreadableReason() {
-        return "the backup is unreadable: " + BackupReplayer.reason(backupFailure.orElseThrow());
+        return "the backup is unreadable: " + BackupReplayer.describeFailure(backupFailure.orElseThrow());
     }
 
     private PromotionCheck.Builder checkReplay() {
-        String reached = end.time() + " (entry " + end.index() + ")";
-        if (config.to().isPresent()) {
+        String reached = logEnd.time() + " (entry " + logEnd.index() + ")";
+        if (config.targetTime().isPresent()) {
             return passed("restored to " + reached + "; everything later is discarded");
         }
         if (backup.isEmpty()) {
             var check = dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
                     "the broker group may lack newer entries than " + reached + ", because " + unreadableReason());
-            return isCopyWithoutStore() && replayed.knownEndIndex() <= end.index()
+            return isCopyWithUnreachableBackupStore() && replayed.knownEndIndex() <= logEnd.index()
                     ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)
                     : check;
         }
         // A copy of a chosen timeline replaces nothing, so newer timelines do not matter.
         boolean chosen = config.timeline().isPresent() && !request.getTakeOver();
         BackupView view = backup.get();
-        JournalHead head = (chosen ? view.restoredTimeline() : view.current()).head();
+        JournalHead head = (chosen ? view.restoredTimeline() : view.currentTimeline()).head();
         // Before the seal, the primary may have uploaded more since the replay caught up.
         boolean follows = !isFenced()
                 && !hasReplayFailed()
-                && BackupReplayer.containsRange(head, end.index(), head.last().index());
-        if ((chosen || view.restoresCurrent()) && (end.index() >= head.last().index() || follows)) {
+                && BackupReplayer.containsRange(
+                        head, logEnd.index(), head.lastPosition().index());
+        if ((chosen || view.restoresCurrentTimeline())
+                && (logEnd.index() >= head.lastPosition().index() || follows)) {
             return !chosen && view.ambiguityReason().isPresent()
                     ? dataLossResult(
                             PromotionLoss.NEWER_ENTRIES,
@@ -259,13 +263,13 @@ final class PromotionChecks {
         return dataLossResult(
                 PromotionLoss.NEWER_ENTRIES,
                 "the replay ends at " + reached + ", but the backup ends at "
-                        + head.last().time() + " (entry "
-                        + head.last().index() + " of timeline " + head.timeline() + ")"
+                        + head.lastPosition().time() + " (entry "
+                        + head.lastPosition().index() + " of timeline " + head.timeline() + ")"
                         + (problem.isEmpty() ? "" : ": " + problem));
     }
 
     /** A missing mark is not a loss that can be accepted, because the primary still has the data. */
-    private PromotionCheck.Builder checkHandOverMark() {
+    private PromotionCheck.Builder checkPrimaryHandedOver() {
         if (request.getExpectedMark().isEmpty()) {
             return passed("no mark is expected, so this promotion is not a planned hand-over");
         }
@@ -277,32 +281,32 @@ final class PromotionChecks {
             return failed(unreadableReason());
         }
         HandOverMark mark = HandOverMark.parse(request.getExpectedMark());
-        JournalHead current = backup.get().current().head();
+        JournalHead current = backup.get().currentTimeline().head();
         if (!mark.timeline().equals(current.timeline())) {
             return failed(
-                    "the mark is in timeline " + mark.timeline() + ", but the current timeline of " + config.from()
+                    "the mark is in timeline " + mark.timeline() + ", but the current timeline of " + config.backupUrl()
                             + " is " + current.timeline()
                             + ". Copy the mark from the primary's latest hand-over. If the mark is correct, set"
                             + " restore.from to the primary's backup.url");
         }
         if (!mark.isActiveIn(current)) {
             return failed(
-                    config.from() + " does not have the mark " + mark + ": the mark is mistyped, its hand-over was"
+                    config.backupUrl() + " does not have the mark " + mark + ": the mark is mistyped, its hand-over was"
                             + " cancelled, or this store is an outdated copy. Run 'argosy backup hand-over' on the primary"
                             + " again, and use the mark that it prints");
         }
-        String remedy = config.to().isPresent()
+        String remedy = config.targetTime().isPresent()
                 ? "For a hand-over without loss, remove restore.to and restart the brokers. To restore to "
-                        + config.to().get() + " and discard everything later, omit --expect-mark"
+                        + config.targetTime().get() + " and discard everything later, omit --expect-mark"
                 : "Remove restore.timeline if it is set, or fix the replay";
-        return backup.get().restoresCurrent() && end.index() >= mark.index()
+        return backup.get().restoresCurrentTimeline() && logEnd.index() >= mark.index()
                 ? passed("the replay has reached the mark " + mark)
-                : failed("the replay ends at entry " + end.index() + " of timeline " + replayed.timeline()
+                : failed("the replay ends at entry " + logEnd.index() + " of timeline " + replayed.timeline()
                         + ", before the mark " + mark + ". " + remedy);
     }
 
     /** For a take-over, also inspects the replicas, because they must look for a test object while it exists. */
-    private PromotionCheck.Builder checkStoreOwner(InspectStandbyRequest inspection) {
+    private PromotionCheck.Builder checkBackupStoreOwner(InspectStandbyRequest inspection) {
         if (!request.getTakeOver()) {
             return passed("a copy neither fences the original nor writes to the store");
         }
@@ -313,29 +317,31 @@ final class PromotionChecks {
         if (backup.isEmpty()) {
             return failed(unreadableReason() + copy);
         }
-        JournalHead current = backup.get().current().head();
+        JournalHead current = backup.get().currentTimeline().head();
         if (current.seal().isPresent() && !isFenced()) {
             return failed(sealReason(current));
         }
         try {
             Archive target = dependencies.backupArchive().get().open();
             UUID probe = dependencies.newUuid();
-            target.writeProbe(probe);
+            target.writeProbeObject(probe);
             try {
-                inspectAll(inspection.toBuilder().setProbe(probe.toString()).build());
+                inspectAllReplicas(
+                        inspection.toBuilder().setProbe(probe.toString()).build());
                 Archive source = dependencies.archive().open();
-                boolean sameStore = source.hasProbe(probe);
+                boolean sameStore = source.hasProbeObject(probe);
                 if (!sameStore) {
                     // The seal is written to restore.from.
-                    source.writeProbe(probe);
-                    source.deleteProbe(probe);
+                    source.writeProbeObject(probe);
+                    source.deleteProbeObject(probe);
                 }
                 return checkTargetOwner(target, current, sameStore);
             } finally {
-                target.deleteProbe(probe);
+                target.deleteProbeObject(probe);
             }
         } catch (IOException e) {
-            return failed("a take-over must write to restore.from and backup.url: " + BackupReplayer.reason(e) + copy);
+            return failed("a take-over must write to restore.from and backup.url: " + BackupReplayer.describeFailure(e)
+                    + copy);
         }
     }
 
@@ -377,26 +383,27 @@ final class PromotionChecks {
     }
 
     private PromotionCheck.Builder checkUsers() {
-        String outdated = "the users, permissions and access mode of " + end.time()
+        String outdated = "the users, permissions and access mode of " + logEnd.time()
                 + " apply, even if they were changed later, because ";
         if (backup.isEmpty()) {
             var check = dataLossResult(PromotionLoss.NEWER_USERS, outdated + unreadableReason());
-            return isCopyWithoutStore() ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
+            return isCopyWithUnreachableBackupStore() ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
         }
         try {
-            newerUsers = backup.get()
-                    .usersAfter(end.index(), membership.groupUuid())
+            newerUserSettings = backup.get()
+                    .userSettingsAfter(logEnd.index(), membership.groupUuid())
                     .filter(newest -> replayed.users()
                             .map(own -> newest.version().isNewerThan(own.version()))
                             .orElse(true));
             return passed("the newest users and permissions in the backup apply");
         } catch (IOException e) {
             return dataLossResult(
-                    PromotionLoss.NEWER_USERS, outdated + "the newest are unreadable: " + BackupReplayer.reason(e));
+                    PromotionLoss.NEWER_USERS,
+                    outdated + "the newest are unreadable: " + BackupReplayer.describeFailure(e));
         }
     }
 
-    private PromotionCheck.Builder secret(ClusterSettings settings) {
+    private PromotionCheck.Builder checkUserSecretsDecryptable(ClusterSettings settings) {
         if (settings.getUsersList().stream().allMatch(user -> user.getSecretsCount() == 0)) {
             return passed("no user has a secret");
         }
@@ -413,11 +420,11 @@ final class PromotionChecks {
     }
 
     /** Returns empty if the restore involves no salvage. */
-    private Optional<PromotionCheck.Builder> checkSalvage() {
-        SalvageLoss lost = replayed.lost();
+    private Optional<PromotionCheck.Builder> checkSalvageLoss() {
+        SalvageLoss lost = replayed.salvageLoss();
         int self = dependencies.raft().self().value();
         long ownIndex = replayed.progress().position().orElseThrow().index();
-        Optional<String> conflict = members.stream()
+        Optional<String> conflict = memberStates.stream()
                 .flatMap(member -> lost.conflictWith(member, self, ownIndex).stream())
                 .findFirst();
         if (conflict.isPresent() || (!config.salvage() && lost.entries().isEmpty())) {
@@ -428,14 +435,14 @@ final class PromotionChecks {
                 : "; the salvaged log needs feature level " + Feature.SALVAGE.level()
                         + ", so a lower level is raised permanently";
         return Optional.of(
-                lost.queues().isEmpty()
+                lost.queueLossDescriptions().isEmpty()
                         ? passed("the replayed entries lack no retained message" + level)
                         : dataLossResult(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
     }
 
     private PromotionCheck.Builder checkSpace() {
         // The other replicas' sizes can include trimmed entries, so they count only if one of them is ahead.
-        long logBytes = end.equals(replayed.progress().position().orElseThrow())
+        long logBytes = logEnd.equals(replayed.progress().position().orElseThrow())
                 ? inspector.replayer().logSize().bytes()
                 : replicas.values().stream()
                         .mapToLong(ReplicaFacts::getLogBytes)
@@ -448,12 +455,12 @@ final class PromotionChecks {
             if (missingBytes > 0) {
                 remedies.add("replica " + id + " needs "
                         + (facts.getCapacityFixed()
-                                ? "a raft.maxBytes of at least " + mebibytes(neededBytes)
-                                : mebibytes((long) (missingBytes / LogCapacity.FREE_DISK_RATIO))
+                                ? "a raft.maxBytes of at least " + formatMebibytes(neededBytes)
+                                : formatMebibytes((long) (missingBytes / LogCapacity.FREE_DISK_RATIO))
                                         + " more free disk space"));
             }
         });
-        String log = "the log of " + mebibytes(logBytes);
+        String log = "the log of " + formatMebibytes(logBytes);
         if (remedies.isEmpty()) {
             return passed(log + " is below the size at which retention deletes messages");
         }
@@ -477,7 +484,7 @@ final class PromotionChecks {
     }
 
     /** Rounds up, so that following the advice is enough. */
-    private static String mebibytes(long bytes) {
+    private static String formatMebibytes(long bytes) {
         return ((bytes + (1 << 20) - 1) >> 20) + "MiB";
     }
 
@@ -506,10 +513,10 @@ final class PromotionChecks {
                     "new entries may be misdated, because no majority of the clocks agrees with " + now
                             + ". Correct the clocks");
         }
-        if (nowMillis() + MajorityWallClock.SKEW_MILLIS_MAX < end.timeMillis()) {
+        if (nowMillis() + MajorityWallClock.SKEW_MILLIS_MAX < logEnd.timeMillis()) {
             return dataLossResult(
                     PromotionLoss.RESTORE_TIMES,
-                    "new entries are misdated until " + end.time()
+                    "new entries are misdated until " + logEnd.time()
                             + ", the time of the last restored entry, because the" + " clocks show " + now
                             + ". Correct the clocks, or wait");
         }
@@ -525,17 +532,17 @@ final class PromotionChecks {
             return ClampedPeriod.containing(
                             backup.get().restoredTimeline(),
                             time.toEpochMilli(),
-                            end,
+                            logEnd,
                             MajorityWallClock.SKEW_MILLIS_MAX)
                     .map(period -> dataLossResult(
                             PromotionLoss.NEWER_ENTRIES,
-                            unknown + "a wrong clock has misdated the entries between " + period.after() + " and "
-                                    + period.until() + ". Set restore.to to one of these two times"))
+                            unknown + "a wrong clock has misdated the entries between " + period.startExclusive()
+                                    + " and " + period.until() + ". Set restore.to to one of these two times"))
                     .orElseGet(() -> passed("the backup shows no wrong clock at " + time));
         } catch (IOException e) {
             return dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
-                    unknown + "their times cannot be checked: " + BackupReplayer.reason(e));
+                    unknown + "their times cannot be checked: " + BackupReplayer.describeFailure(e));
         }
     }
 

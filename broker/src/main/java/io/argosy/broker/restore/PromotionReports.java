@@ -16,15 +16,15 @@ public final class PromotionReports {
 
     private PromotionReports() {}
 
-    public static List<PromotionCheck> checksWith(PromotionReport report, CheckResult result) {
+    public static List<PromotionCheck> checksWithResult(PromotionReport report, CheckResult result) {
         return report.getChecksList().stream()
                 .filter(check -> check.getResult() == result)
                 .toList();
     }
 
     /** Returns the failed checks with their remedies; empty if the promotion may proceed. */
-    public static Optional<String> failures(PromotionReport report) {
-        return checksWith(report, CheckResult.CHECK_RESULT_FAILED).stream()
+    public static Optional<String> describeFailures(PromotionReport report) {
+        return checksWithResult(report, CheckResult.CHECK_RESULT_FAILED).stream()
                 .map(check -> "check " + check.getName() + " failed: " + check.getDetail()
                         + (check.getLoss().isEmpty()
                                 ? ""

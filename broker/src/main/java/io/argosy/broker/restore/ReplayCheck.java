@@ -26,7 +26,7 @@ import java.util.function.LongConsumer;
  */
 public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differences) {
 
-    private static final long STATE_BYTES = 64L << 20;
+    private static final long STATE_STORE_MEMORY_BYTES = 64L << 20;
 
     /**
      * Runs the check.
@@ -56,7 +56,7 @@ public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differenc
     private static SortedMap<String, String> replay(
             Timeline timeline, Checkpoint from, long toIndex, Path directory, LongConsumer percent) throws IOException {
         timeline.downloadCheckpoint(from, directory, doneBytes -> {});
-        try (RocksStateStore store = RocksStateStore.open(directory, STATE_BYTES)) {
+        try (RocksStateStore store = RocksStateStore.open(directory, STATE_STORE_MEMORY_BYTES)) {
             ReplicatedState state = ReplicatedState.of(store);
             EntryReader reader = timeline.read(from.index() + 1, toIndex, Runnable::run);
             while (reader.next() instanceof EntryReader.Entries chunk) {
@@ -84,9 +84,9 @@ public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differenc
                         state.queues().minOffset(topic.topicId(), queue) + " to "
                                 + state.queues().maxOffset(topic.topicId(), queue));
             }
-            for (String group : state.progress().groups()) {
-                state.progress()
-                        .copyOf(group, topic.topicId())
+            for (String group : state.consumerGroups().groups()) {
+                state.consumerGroups()
+                        .copyProgress(group, topic.topicId())
                         .forEach((queue, progress) -> facts.put(
                                 "progress of consumer group " + group + " in queue " + queue + " of topic "
                                         + topic.name(),

@@ -50,9 +50,9 @@ final class ReplayedStore implements ReplayTarget {
     /**
      * The disk, data directory and memory limit of the replica that is being restored.
      *
-     * @param stateBytes the native memory of the state store
+     * @param stateStoreMemoryBytes the native memory of the state store
      */
-    record Location(Disk disk, RaftConfig raft, long stateBytes) {
+    record Location(Disk disk, RaftConfig raft, long stateStoreMemoryBytes) {
 
         Path resolve(String name) {
             return raft.dataDir().resolve(name);
@@ -72,7 +72,7 @@ final class ReplayedStore implements ReplayTarget {
     private final RocksStateStore stateStore;
     private final ReplicatedState state;
     private final BrokerStateMachine machine;
-    private boolean unsynced;
+    private boolean hasUnsyncedWrites;
 
     private ReplayedStore(DiskReplicaStore store, RocksStateStore stateStore) {
         this.store = store;
@@ -114,8 +114,8 @@ final class ReplayedStore implements ReplayTarget {
     private static ReplayedStore open(Location location, DiskReplicaStore store) throws IOException {
         RocksStateStore stateStore = null;
         try {
-            stateStore =
-                    RocksStateStore.open(location.resolve(STATE_DIR), location.stateBytes, StateCorruptionPolicy.FAIL);
+            stateStore = RocksStateStore.open(
+                    location.resolve(STATE_DIR), location.stateStoreMemoryBytes, StateCorruptionPolicy.FAIL);
             ReplayedStore opened = new ReplayedStore(store, stateStore);
             OptionalLong corrupt = store.log().corruptRanges().stream()
                     .mapToLong(CorruptRange::fromIndex)
@@ -161,7 +161,7 @@ final class ReplayedStore implements ReplayTarget {
 
     @Override
     public long reclaimableBytes() {
-        return log.spareBytes();
+        return log.spareSegmentBytes();
     }
 
     @Override
@@ -199,15 +199,15 @@ final class ReplayedStore implements ReplayTarget {
         List<LogEntry> entries =
                 archived.stream().map(ReplayedStore::toLogEntry).toList();
         log.append(entries);
-        unsynced = true;
+        hasUnsyncedWrites = true;
         apply(entries);
         if (machine.unflushedBytes() >= FLUSH_BYTES) {
             flush();
         }
-        deleteTrimmed();
+        deleteTrimmedEntries();
     }
 
-    private void deleteTrimmed() throws IOException {
+    private void deleteTrimmedEntries() throws IOException {
         // Only whole log segments are deleted, and only if the flushed state includes their entries.
         long trimIndex = Math.min(state.queues().trimIndex(), machine.durableAppliedIndex());
         if (trimIndex >= log.firstIndex()
@@ -239,9 +239,9 @@ final class ReplayedStore implements ReplayTarget {
 
     @Override
     public void sync() throws IOException {
-        if (unsynced) {
+        if (hasUnsyncedWrites) {
             log.sync();
-            unsynced = false;
+            hasUnsyncedWrites = false;
         }
     }
 
@@ -249,7 +249,7 @@ final class ReplayedStore implements ReplayTarget {
     public void flush() throws IOException {
         sync();
         machine.flush();
-        deleteTrimmed();
+        deleteTrimmedEntries();
     }
 
     @Override
@@ -265,7 +265,7 @@ final class ReplayedStore implements ReplayTarget {
                         LogEntry.of(++index, promotion.getTerm(), EntryType.COMMAND, command.asReadOnlyByteBuffer()));
             }
             log.append(entries);
-            unsynced = true;
+            hasUnsyncedWrites = true;
         }
         flush();
     }

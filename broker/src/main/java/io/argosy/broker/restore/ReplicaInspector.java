@@ -37,15 +37,15 @@ record ReplicaInspector(RestoringReplica.Dependencies dependencies, BackupReplay
         }
         try {
             Archive archive = dependencies.backupArchive().get().open();
-            if (!archive.hasProbe(probe)) {
+            if (!archive.hasProbeObject(probe)) {
                 return "its backup.url names another store. All replicas need the same bucket or shared directory";
             }
             UUID own = dependencies.newUuid();
-            archive.writeProbe(own);
-            archive.deleteProbe(own);
+            archive.writeProbeObject(own);
+            archive.deleteProbeObject(own);
             return "";
         } catch (IOException e) {
-            return "backup.url is unusable: " + BackupReplayer.reason(e);
+            return "backup.url is unusable: " + BackupReplayer.describeFailure(e);
         }
     }
 }

@@ -143,11 +143,12 @@ final class RestoreAgreement {
         List<RaftMember> voters = config.peers().keySet().stream()
                 .map(id -> new RaftMember(id, uuids.get()))
                 .toList();
-        return new Membership(uuids.get(), voters).withFlush(config.storage().flush());
+        return new Membership(uuids.get(), voters)
+                .withFlushMode(config.storage().flush());
     }
 
     /** Returns the responses of the replicas that take part in the same restore as this one. */
-    List<SyncStandbyResponse> members(List<Peer> peers) {
+    List<SyncStandbyResponse> memberStates(List<Peer> peers) {
         return peers.stream()
                 .filter(peer -> notRestoringReason(peer).isEmpty())
                 .flatMap(peer -> peer.restoreState().stream())
@@ -171,7 +172,7 @@ final class RestoreAgreement {
 
     private void agreeOnPromotion(List<Peer> peers) throws IOException {
         Membership membership = file.membership().orElseThrow();
-        List<RestoreRecord> promoting = members(peers).stream()
+        List<RestoreRecord> promoting = memberStates(peers).stream()
                 .map(SyncStandbyResponse::getRecord)
                 .filter(RestoreRecord::hasPromotion)
                 .toList();
@@ -181,8 +182,8 @@ final class RestoreAgreement {
                 .findFirst()
                 .or(() -> peers.stream()
                         .flatMap(peer -> peer.brokerStatus().stream())
-                        .filter(broker ->
-                                broker.getGroupUuid().equals(DescribeClusterService.bytes(membership.groupUuid())))
+                        .filter(broker -> broker.getGroupUuid()
+                                .equals(DescribeClusterService.uuidToBytes(membership.groupUuid())))
                         .map(DescribeReplicaResponse::getRestore)
                         .filter(restore -> restore.hasPromotion())
                         .map(restore -> restore.getPromotion())

@@ -44,7 +44,7 @@ public final class RestoreListener implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RestoreListener.class);
 
     private static final int REQUEST_BYTES_MAX = 1 << 20;
-    private static final Duration GRACE = Duration.ofSeconds(1);
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     private final RestoringReplica replica;
     private final AtomicBoolean promoting = new AtomicBoolean();
@@ -54,7 +54,7 @@ public final class RestoreListener implements AutoCloseable {
     public RestoreListener(InetSocketAddress listen, RestoringReplica replica, PeerAuthenticator authenticator)
             throws IOException {
         this.replica = replica;
-        NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, REQUEST_BYTES_MAX);
         authenticator.secureListener(builder);
         server = builder.addService(adminService())
                 .addService(new StandbyService())
@@ -87,7 +87,7 @@ public final class RestoreListener implements AutoCloseable {
 
         @Override
         public void sync(SyncStandbyRequest request, StreamObserver<SyncStandbyResponse> caller) {
-            respond(caller, replica.sync(request.getPause()));
+            respond(caller, replica.handlePeerStateQuery(request.getPause()));
         }
 
         @Override
@@ -97,7 +97,7 @@ public final class RestoreListener implements AutoCloseable {
 
         @Override
         public void checkPromotion(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
-            runExclusively(caller, response -> response.setReport(replica.check(request)));
+            runExclusively(caller, response -> response.setReport(replica.checkPromotion(request)));
         }
 
         @Override
@@ -111,7 +111,7 @@ public final class RestoreListener implements AutoCloseable {
                     .setPrincipal(Objects.requireNonNullElse(PeerAuthenticator.PRINCIPAL.get(), ""))
                     .setAddress(
                             PeerAuthenticator.REMOTE_ADDRESS.get() instanceof InetSocketAddress remote
-                                    ? HostPortFormat.text(remote)
+                                    ? HostPortFormat.format(remote)
                                     : "")
                     .build();
             log.info(
@@ -169,6 +169,6 @@ public final class RestoreListener implements AutoCloseable {
 
     @Override
     public void close() {
-        GracefulGrpcShutdown.stop(server, GRACE);
+        GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE);
     }
 }

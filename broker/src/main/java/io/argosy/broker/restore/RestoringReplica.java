@@ -75,7 +75,7 @@ public final class RestoringReplica implements Closeable {
             ClusterSecret secret,
             SortedMap<Integer, HostPort> adminAddresses,
             RestorePeers peers,
-            Executor readAhead,
+            Executor readAheadExecutor,
             Runnable reloadCredentials,
             InstantSource clock,
             LongSupplier nanoClock,
@@ -186,13 +186,15 @@ public final class RestoringReplica implements Closeable {
     public Duration replay() throws IOException {
         RestoreRecord record = file.record();
         if (record.getDecided()) {
-            if (record.getFinished() || replayer.stepTo(record.getPromotion())) {
+            if (record.getFinished() || replayer.stepTowardPromotionIndex(record.getPromotion())) {
                 done.complete(null);
             }
             return Duration.ZERO;
         }
         boolean paused = dependencies.nanoClock.getAsLong() - pausedUntilNanos.get() < 0;
-        return record.getMembership().isEmpty() || record.hasPromotion() || paused ? POLL_INTERVAL : replayer.step();
+        return record.getMembership().isEmpty() || record.hasPromotion() || paused
+                ? POLL_INTERVAL
+                : replayer.replayStep();
     }
 
     /**
@@ -210,7 +212,8 @@ public final class RestoringReplica implements Closeable {
     }
 
     /** Runs the checks of a promotion without promoting. The report has no checks if the group is already promoted. */
-    public PromotionReport check(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
+    public PromotionReport checkPromotion(PromoteStandbyRequest request)
+            throws PromotionRejectedException, IOException {
         synchronized (promoter) {
             return promoter.check(request);
         }
@@ -234,14 +237,15 @@ public final class RestoringReplica implements Closeable {
         RestoreInfo.Builder info = RestoreInfo.newBuilder()
                 .setState(stalled ? RestoreState.RESTORE_STATE_READY : progress.state())
                 .setChecksPromotion(true)
-                .setSource(config.from())
-                .setTargetMillis(config.to().map(Instant::toEpochMilli).orElse(0L))
+                .setSource(config.backupUrl())
+                .setTargetMillis(config.targetTime().map(Instant::toEpochMilli).orElse(0L))
                 .setPercent(progress.percent())
                 .setProblem(progress.problem());
         progress.position()
                 .ifPresent(last -> info.setReplayedIndex(last.index()).setReplayedMillis(last.timeMillis()));
-        if (config.to().isEmpty()) {
-            long sinceMillis = progress.loadedMillis() == 0 ? startedMillis : progress.loadedMillis();
+        if (config.targetTime().isEmpty()) {
+            long sinceMillis =
+                    progress.lastReplayedEntryMillis() == 0 ? startedMillis : progress.lastReplayedEntryMillis();
             info.setLagMillis(Math.max(0, dependencies.clock.millis() - sinceMillis));
         }
         dependencies.adminAddresses.forEach((id, address) -> info.putAdminAddresses(id, address.toString()));
@@ -266,7 +270,7 @@ public final class RestoringReplica implements Closeable {
             case RESTORE_STATE_READY ->
                 dependencies
                                 .config
-                                .to()
+                                .targetTime()
                                 .map(time -> "restored to " + Instant.ofEpochMilli(info.getTargetMillis()))
                                 .orElse(standby + " and stalled, because " + info.getProblem())
                         + promote;
@@ -283,12 +287,13 @@ public final class RestoringReplica implements Closeable {
                 .setUptimeMillis(dependencies.clock.millis() - startedMillis)
                 .setVersion(ServerVersion.current())
                 .setRestore(info());
-        file.membership().ifPresent(group -> response.setGroupUuid(DescribeClusterService.bytes(group.groupUuid())));
+        file.membership()
+                .ifPresent(group -> response.setGroupUuid(DescribeClusterService.uuidToBytes(group.groupUuid())));
         return response;
     }
 
     /** Responds to {@link RestorePeers#queryState}. Does not block. */
-    public SyncStandbyResponse sync(boolean pause) {
+    public SyncStandbyResponse handlePeerStateQuery(boolean pause) {
         if (pause) {
             pausedUntilNanos.set(dependencies.nanoClock.getAsLong() + REPLAY_PAUSE.toNanos());
         }

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 final class Salvage {
 
     /** The advice that follows the error of an ordinary restore. */
-    static final String ADVICE =
+    static final String OPERATOR_ADVICE =
             " To restore what is intact, set restore.salvage to true on all replicas and restart them.";
 
     /** The first entry that an empty replica lacks. It precedes all topics, and so holds no messages. */
@@ -57,7 +57,7 @@ final class Salvage {
     /** Returns whether the entry was lost in an earlier salvage, whose broker group has written this backup. */
     private static boolean isPlaceholder(ArchivedEntry entry) {
         return entry.type() == EntryType.COMMAND.code()
-                && MarkLost.matches(entry.payload())
+                && MarkLost.isEncodedIn(entry.payload())
                 && MarkLost.decode(entry.payload()).lastIndex() == entry.index();
     }
 
@@ -94,7 +94,7 @@ final class Salvage {
     }
 
     /** Returns the commands that follow RESTORED in the promotion of a salvage. */
-    static List<Command> commands(List<LostEntries> lost, long nowMillis) {
+    static List<Command> postSalvageCommands(List<LostEntries> lost, long nowMillis) {
         List<Command> commands = new ArrayList<>();
         // Keep the backup and other readers from asking for the entries that the log omits.
         commands.add(new TrimLog(nowMillis, BASE_INDEX));

@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The log entries that a salvage has lost, and the retained messages in them.
  *
- * @param queues a description of the lost messages of each affected queue
+ * @param queueLossDescriptions a description of the lost messages of each affected queue
  */
-record SalvageLoss(List<LostEntries> entries, List<String> queues) {
+record SalvageLoss(List<LostEntries> entries, List<String> queueLossDescriptions) {
 
     static final SalvageLoss NONE = new SalvageLoss(List.of(), List.of());
 
@@ -38,17 +38,17 @@ record SalvageLoss(List<LostEntries> entries, List<String> queues) {
         }
         Map<QueueKey, Long> pending = new HashMap<>();
         for (LostEntries range : entries) {
-            state.pending().scanInLog(range.getFirstIndex(), range.getLastIndex() + 1, message -> {
+            state.pending().scanMessagesInLog(range.getFirstIndex(), range.getLastIndex() + 1, message -> {
                 pending.merge(new QueueKey(message.topicId(), message.queueId()), 1L, Long::sum);
                 return true;
             });
         }
         List<String> queues = new ArrayList<>();
         for (TopicView topic : Stream.concat(
-                        state.topics().all().stream(), state.topics().deleted())
+                        state.topics().all().stream(), state.topics().softDeletedTopics())
                 .toList()) {
             for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-                List<String> parts = offsets(entries, state.queues(), topic.topicId(), queueId);
+                List<String> parts = describeLostOffsets(entries, state.queues(), topic.topicId(), queueId);
                 Long waiting = pending.get(new QueueKey(topic.topicId(), queueId));
                 if (waiting != null) {
                     parts.add(waiting + " delayed or uncommitted");
@@ -62,15 +62,16 @@ record SalvageLoss(List<LostEntries> entries, List<String> queues) {
         return new SalvageLoss(entries, queues);
     }
 
-    private static List<String> offsets(List<LostEntries> entries, QueueIndex index, int topicId, int queueId) {
+    private static List<String> describeLostOffsets(
+            List<LostEntries> entries, QueueIndex index, int topicId, int queueId) {
         // Saved messages have a copy in the state.
         Optional<SavedQueue> saved = index.saved().find(topicId, queueId);
         long savedFrom = saved.map(SavedQueue::firstOffset).orElse(0L);
         long savedEnd = saved.map(SavedQueue::endOffset).orElse(0L);
         List<String> parts = new ArrayList<>();
         for (LostEntries range : entries) {
-            long from = index.offsetFrom(topicId, queueId, range.getFirstIndex());
-            long end = index.offsetFrom(topicId, queueId, range.getLastIndex() + 1);
+            long from = index.firstOffsetFromLogIndex(topicId, queueId, range.getFirstIndex());
+            long end = index.firstOffsetFromLogIndex(topicId, queueId, range.getLastIndex() + 1);
             addOffsets(parts, from, Math.min(end, savedFrom));
             addOffsets(parts, Math.max(from, savedEnd), end);
         }
@@ -85,12 +86,12 @@ record SalvageLoss(List<LostEntries> entries, List<String> queues) {
 
     /** Returns the text for the operator, given the ID of the replica that has logged the list. */
     String describe(int replica) {
-        String all = String.join("; ", queues);
+        String all = String.join("; ", queueLossDescriptions);
         return "damaged objects held these messages: "
                 + (all.length() <= REPORTED_CHARS_MAX
                         ? all
                         : all.substring(0, all.lastIndexOf(' ', REPORTED_CHARS_MAX)) + " ... (the log of replica "
-                                + replica + " lists all " + queues.size() + " queues)");
+                                + replica + " lists all " + queueLossDescriptions.size() + " queues)");
     }
 
     /** Returns why another replica prevents the promotion of this one, whose last entry is {@code endIndex}. */
@@ -110,12 +111,13 @@ record SalvageLoss(List<LostEntries> entries, List<String> queues) {
         return others.equals(entries) || other.getInfo().getReplayedIndex() < lacksFrom
                 ? Optional.empty()
                 : Optional.of(
-                        "the replicas have lost different entries: " + count(entries) + " at replica " + self + ", and "
-                                + count(others) + " at " + replica
+                        "the replicas have lost different entries: " + countEntries(entries) + " at replica " + self
+                                + ", and "
+                                + countEntries(others) + " at " + replica
                                 + ". Stop the replica that has lost more until the promotion is done, or empty its data directory");
     }
 
-    private static long count(List<LostEntries> ranges) {
+    private static long countEntries(List<LostEntries> ranges) {
         return ranges.stream()
                 .mapToLong(range -> range.getLastIndex() - range.getFirstIndex() + 1)
                 .sum();

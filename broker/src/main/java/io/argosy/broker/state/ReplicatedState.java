@@ -31,16 +31,16 @@ public record ReplicatedState(
         QueueIndex queues,
         PublishApplier publishApplier,
         CompactBatchApplier compact,
-        ConsumerGroupTable progress,
+        ConsumerGroupTable consumerGroups,
         ConditionalEnqueueApplier enqueueApplier,
         PendingMessageTable pending,
         ClusterSettingsApplier settings,
-        AuditLog changes,
+        AuditLog auditLog,
         ConsumerMetadataTable consumers,
         BackupTable backup,
         RestoreApplier restores) {
 
-    public SavedMessageTable saved() {
+    public SavedMessageTable savedMessages() {
         return queues.saved();
     }
 
@@ -50,12 +50,12 @@ public record ReplicatedState(
         TopicTable topics = new TopicTable(store);
         QueueIndex queues = new QueueIndex(store, topics);
         PendingMessageTable pendingTable = new PendingMessageTable(store, features);
-        queues.limitTrims(pendingTable::maxTrimIndex);
+        queues.setTrimLimiter(pendingTable::maxTrimIndex);
         PublishApplier publishApplier = new PublishApplier(store, topics, queues, pendingTable, features);
         CompactBatchApplier compact = new CompactBatchApplier(store, topics, queues, pendingTable, features);
         ConsumerGroupTable progress = new ConsumerGroupTable(
                 store,
-                topicId -> topics.topicOrDeleted(topicId).isPresent(),
+                topicId -> topics.topicIncludingDeleted(topicId).isPresent(),
                 topicId -> topics.topic(topicId).isPresent(),
                 queues,
                 new DeletionCounts(topics, queues, () -> features.isOn(Feature.DELETION_COUNTS)),
@@ -64,14 +64,14 @@ public record ReplicatedState(
         queues.expireExactlyWhen(() -> features.isOn(Feature.DELETION_COUNTS));
         topics.onDelete(progress::onTopicDeleted);
         topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
-        topics.onTopicExtended(progress::onTopicExtended);
+        topics.onTopicExtended(progress::onTopicExtendedToBrokerGroup);
         var enqueueApplier =
                 new ConditionalEnqueueApplier(topics, queues, progress, pendingTable, publishApplier, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
         AuditLog changes = new AuditLog(store);
         ConsumerMetadataTable consumers = new ConsumerMetadataTable(store);
         BackupTable backup = new BackupTable(store, features);
-        queues.onTrim(backup::onTrimmed);
+        queues.onTrim(backup::onLogTrimmed);
         RestoreApplier restores = new RestoreApplier(store, progress, backup);
         pendingTable.setTicketNumbering(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);

@@ -12,11 +12,11 @@ import java.util.Optional;
  * The counts of a consumer group's retry topic. A remoting consumer commits its offset past a message that has failed,
  * and the broker stores a delayed copy in that topic. The lag in the original topic therefore omits the message.
  *
- * @param waiting the retries that are not due yet
+ * @param notYetDue the retries that are not due yet
  * @param due the retries that are due, and that the consumer group has not acknowledged
  * @param enqueued all retries that have ever become due
  */
-public record RetryCounts(long waiting, long due, long enqueued) {
+public record RetryCounts(long notYetDue, long due, long enqueued) {
 
     /**
      * Looks up the counts without reading any message. Returns empty while the feature level is too low to count delayed
@@ -56,12 +56,12 @@ public record RetryCounts(long waiting, long due, long enqueued) {
     private static long completedCount(ReplicatedState state, int topicId, int queueId, List<QueueView> progress) {
         return progress.stream()
                 .filter(queue -> queue.topicId() == topicId && queue.queueId() == queueId)
-                .mapToLong(queue -> queue.end() - queue.lag())
+                .mapToLong(queue -> queue.endOffset() - queue.lag())
                 .findFirst()
                 .orElseGet(() -> state.queues().minOffset(topicId, queueId));
     }
 
     public long pending() {
-        return waiting + due;
+        return notYetDue + due;
     }
 }

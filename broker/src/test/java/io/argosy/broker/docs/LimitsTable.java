@@ -69,7 +69,7 @@ final class LimitsTable {
             new Limit("Characters in a consumer group name", Unit.COUNT, "wire.name.ResourceNames#GROUP_CHARS_MAX"),
             new Limit("Characters in a client ID", Unit.COUNT, "wire.protocol.ClientHeaders#CLIENT_ID_CHARS_MAX"),
             new Limit("Queues per topic in one broker group", Unit.COUNT, "broker.state.topic.TopicLimits#QUEUES_MAX"),
-            new Limit("Queues per broker group", Unit.COUNT, "broker.state.topic.TopicTable#GROUP_QUEUES_MAX"),
+            new Limit("Queues per broker group", Unit.COUNT, "broker.state.topic.TopicTable#BROKER_GROUP_QUEUES_MAX"),
             new Limit(
                     "Retention period",
                     Unit.TIME,
@@ -80,7 +80,7 @@ final class LimitsTable {
             new Limit(
                     "Deleted topics, or deleted consumer groups, that can be restored",
                     Unit.COUNT,
-                    "broker.state.command.UndoWindow#DELETED_MAX"),
+                    "broker.state.command.UndoWindow#SOFT_DELETED_MAX"),
             new Limit(
                     "Messages per receive, RocketMQ gRPC clients",
                     Unit.COUNT,
@@ -125,7 +125,7 @@ final class LimitsTable {
             new Limit(
                     "Total size of all users and permissions",
                     Unit.BYTES,
-                    "wire.access.ClusterSettingsValidator#BYTES_MAX"));
+                    "wire.access.ClusterSettingsValidator#SETTINGS_BYTES_MAX"));
 
     private LimitsTable() {}
 
@@ -134,14 +134,14 @@ final class LimitsTable {
         for (Limit limit : LIMITS) {
             List<String> values = new ArrayList<>();
             for (String constant : limit.constants()) {
-                values.add(format(limit.unit(), read(constant)));
+                values.add(format(limit.unit(), readConstant(constant)));
             }
             table.append("| " + limit.subject() + " | " + String.join(" to ", values) + " |\n");
         }
         return table.toString();
     }
 
-    private static long read(String constant) throws ReflectiveOperationException {
+    private static long readConstant(String constant) throws ReflectiveOperationException {
         String[] parts = constant.split("#", -1);
         Field field = Class.forName("io.argosy." + parts[0]).getDeclaredField(parts[1]);
         field.setAccessible(true);
@@ -152,12 +152,12 @@ final class LimitsTable {
     private static String format(Unit unit, long value) {
         return switch (unit) {
             case COUNT -> String.format(Locale.ROOT, "%,d", value);
-            case BYTES -> inLargestUnit(value, List.of("bytes", "KiB", "MiB", "GiB"), 1024, 1024, 1024);
-            case TIME -> inLargestUnit(value, List.of("ms", "s", "min", "h", "days"), 1000, 60, 60, 24);
+            case BYTES -> formatInLargestUnit(value, List.of("bytes", "KiB", "MiB", "GiB"), 1024, 1024, 1024);
+            case TIME -> formatInLargestUnit(value, List.of("ms", "s", "min", "h", "days"), 1000, 60, 60, 24);
         };
     }
 
-    private static String inLargestUnit(long value, List<String> units, int... factors) {
+    private static String formatInLargestUnit(long value, List<String> units, int... factors) {
         long amount = value;
         int unit = 0;
         while (unit < factors.length && amount % factors[unit] == 0) {

@@ -33,14 +33,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** In these tests, a group has three hosts, and the original store of replica N is {@code store(N)}. */
+/** In these tests, a group has three hosts, and the original store of replica N is {@code storeIdOf(N)}. */
 final class MembershipPlannerTest {
 
     private static final Instant BOOTSTRAP_TIME = Instant.parse("2027-01-15T09:00:00Z");
     private static final UUID GROUP = new UUID(7, 7);
-    private static final UUID NEW_DISK = new UUID(9, 9);
+    private static final UUID NEW_STORE_ID = new UUID(9, 9);
     private static final List<Member> INITIAL_VOTERS = List.of(voter(1), voter(2), voter(3));
-    private static final Optional<ReplicaReport> DOWN = Optional.empty();
+    private static final Optional<ReplicaReport> HOST_DOWN = Optional.empty();
     private static final List<ReplicaAddresses> ADDRESSES = Stream.of("mq1", "mq2", "mq3")
             .map(host -> new ReplicaAddresses(new HostPort(host, 1), new HostPort(host, 2), new HostPort(host, 3)))
             .toList();
@@ -49,61 +49,64 @@ final class MembershipPlannerTest {
     @CsvSource({"-301, Wait", "-300, Bootstrap", "0, Bootstrap", "3599, Bootstrap", "3600, Blocked"})
     void emptyHostsBootstrapOnlyInTheHourAfterTheConfiguredTime(long seconds, String step) {
         MembershipStep next =
-                plan(1, allEmpty(), Optional.of(BOOTSTRAP_TIME), History.NEW, BOOTSTRAP_TIME.plusSeconds(seconds));
+                plan(1, allHostsEmpty(), Optional.of(BOOTSTRAP_TIME), History.NEW, BOOTSTRAP_TIME.plusSeconds(seconds));
 
         assertThat(next.getClass().getSimpleName()).isEqualTo(step);
     }
 
     @Test
     void suggestedBootstrapCommandNamesTheConfiguredSecretFile() {
-        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, BOOTSTRAP_TIME)
+        assertThat(plan(1, allHostsEmpty(), Optional.empty(), History.NEW, BOOTSTRAP_TIME)
                         .toString())
                 .contains("argosy raft bootstrap --admin mq1:3 --secret-file \"/etc/my cluster/secret\"");
     }
 
     @Test
     void everyObstacleToTheBootstrapIsReported() {
-        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, BOOTSTRAP_TIME)
+        assertThat(plan(1, allHostsEmpty(), Optional.empty(), History.NEW, BOOTSTRAP_TIME)
                         .toString())
                 .contains("bootstrap.at is not set", "argosy raft bootstrap --admin mq1:3");
-        assertThat(plan(1, allEmpty(), Optional.of(BOOTSTRAP_TIME), History.EXISTED, BOOTSTRAP_TIME)
+        assertThat(plan(1, allHostsEmpty(), Optional.of(BOOTSTRAP_TIME), History.EXISTED, BOOTSTRAP_TIME)
                         .toString())
                 .contains("g1 has existed before", "argosy raft bootstrap");
-        assertThat(plan(1, allEmpty(), Optional.of(BOOTSTRAP_TIME), History.UNKNOWN, BOOTSTRAP_TIME)
+        assertThat(plan(1, allHostsEmpty(), Optional.of(BOOTSTRAP_TIME), History.UNKNOWN, BOOTSTRAP_TIME)
                         .toString())
                 .contains("waiting for a name server");
-        assertThat(plan(2, allEmpty()).toString()).contains("waiting for the broker at mq1:3");
-        assertThat(plan(1, List.of(empty(1), DOWN, empty(3))))
+        assertThat(plan(2, allHostsEmpty()).toString()).contains("waiting for the broker at mq1:3");
+        assertThat(plan(1, List.of(emptyHostReport(1), HOST_DOWN, emptyHostReport(3))))
                 .isEqualTo(new Wait("the data directory is empty; waiting for mq2:3 (cannot connect)"));
     }
 
     @Test
     void initialMemberFinishesAnInterruptedBootstrapEvenIfAnotherHostIsDown() {
-        Optional<ReplicaReport> first = report(1, store(1), view(false, 1, INITIAL_VOTERS));
+        Optional<ReplicaReport> first = report(1, storeIdOf(1), view(false, 1, INITIAL_VOTERS));
 
-        assertThat(plan(2, List.of(first, empty(2), DOWN))).isEqualTo(new FinishBootstrap(1));
-        assertThat(plan(3, List.of(DOWN, leader(2, INITIAL_VOTERS), empty(3)))).isEqualTo(new FinishBootstrap(2));
+        assertThat(plan(2, List.of(first, emptyHostReport(2), HOST_DOWN))).isEqualTo(new FinishBootstrap(1));
+        assertThat(plan(3, List.of(HOST_DOWN, leaderReport(2, INITIAL_VOTERS), emptyHostReport(3))))
+                .isEqualTo(new FinishBootstrap(2));
     }
 
     @Test
     void lostDiskIsReplacedInFourStepsAndTheOldVoterLeavesBeforeTheNewOneVotes() {
-        Member lagging = new Member(12, NEW_DISK, false, false);
-        Member caughtUp = new Member(12, NEW_DISK, false, true);
-        Optional<ReplicaReport> joiner = report(12, NEW_DISK, view(false, 50, INITIAL_VOTERS));
+        Member lagging = new Member(12, NEW_STORE_ID, false, false);
+        Member caughtUp = new Member(12, NEW_STORE_ID, false, true);
+        Optional<ReplicaReport> joiner = report(12, NEW_STORE_ID, view(false, 50, INITIAL_VOTERS));
 
         assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS)).isEqualTo(new ChangeId(12));
         assertThat(planForSecondHost(wipedHost(12), INITIAL_VOTERS)).isEqualTo(new Join(1));
-        assertThat(planForSecondHost(joiner, with(INITIAL_VOTERS, lagging))).isInstanceOf(Wait.class);
-        assertThat(planForSecondHost(joiner, with(INITIAL_VOTERS, caughtUp))).isEqualTo(new Remove(1, 2));
+        assertThat(planForSecondHost(joiner, withMember(INITIAL_VOTERS, lagging)))
+                .isInstanceOf(Wait.class);
+        assertThat(planForSecondHost(joiner, withMember(INITIAL_VOTERS, caughtUp)))
+                .isEqualTo(new Remove(1, 2));
         assertThat(planForSecondHost(joiner, List.of(voter(1), voter(3), caughtUp), 2))
                 .isEqualTo(new Promote(1));
-        assertThat(planForSecondHost(joiner, List.of(voter(1), voter(3), new Member(12, NEW_DISK, true, false)), 2))
+        assertThat(planForSecondHost(joiner, List.of(voter(1), voter(3), new Member(12, NEW_STORE_ID, true, false)), 2))
                 .isEqualTo(new None());
     }
 
     @Test
     void storeThatWasAssignedToTheGroupButNeverAddedMayStillChangeItsId() {
-        Optional<ReplicaReport> assigned = report(12, NEW_DISK, view(false, 1, INITIAL_VOTERS));
+        Optional<ReplicaReport> assigned = report(12, NEW_STORE_ID, view(false, 1, INITIAL_VOTERS));
 
         assertThat(planForSecondHost(assigned, INITIAL_VOTERS)).isEqualTo(new Join(1));
         assertThat(planForSecondHost(assigned, INITIAL_VOTERS, 12)).isEqualTo(new ChangeId(22));
@@ -111,23 +114,24 @@ final class MembershipPlannerTest {
 
     @Test
     void appendedHostJoinsWithItsListPositionAsReplicaId() {
-        assertThat(plan(3, List.of(leader(1, List.of(voter(1))), DOWN, empty(3))))
+        assertThat(plan(3, List.of(leaderReport(1, List.of(voter(1))), HOST_DOWN, emptyHostReport(3))))
                 .isEqualTo(new Join(1));
     }
 
     @Test
     void lossOfTwoDisksRequiresManualRecovery() {
-        Optional<ReplicaReport> survivor = report(1, store(1), view(false, 50, INITIAL_VOTERS));
+        Optional<ReplicaReport> survivor = report(1, storeIdOf(1), view(false, 50, INITIAL_VOTERS));
 
-        assertThat(plan(2, List.of(survivor, wipedHost(2), empty(3))).toString())
+        assertThat(plan(2, List.of(survivor, wipedHost(2), emptyHostReport(3))).toString())
                 .contains("Wait", "To restore a backup", "argosy raft recover");
     }
 
     @Test
     void oldDiskThatReturnsNeitherRejoinsNorEvictsItsReplacement() {
-        Optional<ReplicaReport> old = report(2, store(2), view(false, 50, INITIAL_VOTERS));
+        Optional<ReplicaReport> old = report(2, storeIdOf(2), view(false, 50, INITIAL_VOTERS));
 
-        assertThat(planForSecondHost(old, with(INITIAL_VOTERS, voter(12)))).isEqualTo(new None());
+        assertThat(planForSecondHost(old, withMember(INITIAL_VOTERS, voter(12))))
+                .isEqualTo(new None());
         assertThat(planForSecondHost(old, List.of(voter(1), voter(3), voter(12)), 2)
                         .toString())
                 .contains("Blocked", "replica 2 was removed");
@@ -135,30 +139,31 @@ final class MembershipPlannerTest {
 
     @Test
     void memberThatRespondsToTheLeaderIsNotReplaced() {
-        List<Member> members = with(INITIAL_VOTERS, new Member(12, NEW_DISK, false, true));
+        List<Member> members = withMember(INITIAL_VOTERS, new Member(12, NEW_STORE_ID, false, true));
         var beforeJoin = new GroupView(GROUP, true, 1, 5, 50, INITIAL_VOTERS, List.of(), List.of(2, 3));
         var beforeRemoval = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(2, 3, 12));
         var afterStop = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(3, 12));
-        Optional<ReplicaReport> learner = report(12, NEW_DISK, view(false, 50, members));
+        Optional<ReplicaReport> learner = report(12, NEW_STORE_ID, view(false, 50, members));
 
-        assertThat(plan(2, List.of(report(1, store(1), beforeJoin), wipedHost(12), DOWN))
+        assertThat(plan(2, List.of(report(1, storeIdOf(1), beforeJoin), wipedHost(12), HOST_DOWN))
                         .toString())
                 .contains("Blocked", "replica 2 is still running");
-        assertThat(plan(2, List.of(report(1, store(1), beforeRemoval), learner, DOWN))
+        assertThat(plan(2, List.of(report(1, storeIdOf(1), beforeRemoval), learner, HOST_DOWN))
                         .toString())
                 .contains("Blocked", "replica 2 is still running");
-        assertThat(plan(2, List.of(report(1, store(1), afterStop), learner, DOWN)))
+        assertThat(plan(2, List.of(report(1, storeIdOf(1), afterStop), learner, HOST_DOWN)))
                 .isEqualTo(new Remove(1, 2));
     }
 
     @Test
     void leaderOutsideTheHostListIsNoReasonToForceARecovery() {
-        List<Member> members = with(with(INITIAL_VOTERS, voter(4)), new Member(12, NEW_DISK, false, false));
+        List<Member> members =
+                withMember(withMember(INITIAL_VOTERS, voter(4)), new Member(12, NEW_STORE_ID, false, false));
         var follower = new GroupView(GROUP, false, 4, 5, 50, members, List.of(), List.of());
-        var wipedAgain = Optional.of(new ReplicaReport("g1", 2, store(22), Optional.empty()));
+        var wipedAgain = Optional.of(new ReplicaReport("g1", 2, storeIdOf(22), Optional.empty()));
 
-        for (Optional<ReplicaReport> own : List.of(wipedAgain, report(12, NEW_DISK, follower))) {
-            assertThat(plan(2, List.of(report(1, store(1), follower), own, DOWN))
+        for (Optional<ReplicaReport> own : List.of(wipedAgain, report(12, NEW_STORE_ID, follower))) {
+            assertThat(plan(2, List.of(report(1, storeIdOf(1), follower), own, HOST_DOWN))
                             .toString())
                     .contains("Wait", "cannot reach the leader, replica 4")
                     .doesNotContain("recover");
@@ -170,7 +175,7 @@ final class MembershipPlannerTest {
         var current =
                 new GroupView(GROUP, true, 3, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2), List.of());
 
-        assertThat(plan(2, List.of(leader(1, INITIAL_VOTERS), wipedHost(2), report(3, store(3), current))))
+        assertThat(plan(2, List.of(leaderReport(1, INITIAL_VOTERS), wipedHost(2), report(3, storeIdOf(3), current))))
                 .isEqualTo(new ChangeId(22));
     }
 
@@ -183,36 +188,38 @@ final class MembershipPlannerTest {
 
     @Test
     void memberReusesItsReplicaIdOnlyAtTheSameHostListPosition() {
-        Optional<ReplicaReport> own = report(2, NEW_DISK, view(false, 50, INITIAL_VOTERS));
+        Optional<ReplicaReport> own = report(2, NEW_STORE_ID, view(false, 50, INITIAL_VOTERS));
 
-        assertThat(planForSecondHost(own, with(INITIAL_VOTERS, new Member(12, NEW_DISK, false, true))))
+        assertThat(planForSecondHost(own, withMember(INITIAL_VOTERS, new Member(12, NEW_STORE_ID, false, true))))
                 .isEqualTo(new ChangeId(12));
-        assertThat(planForSecondHost(own, with(INITIAL_VOTERS, new Member(4, NEW_DISK, false, true))))
+        assertThat(planForSecondHost(own, withMember(INITIAL_VOTERS, new Member(4, NEW_STORE_ID, false, true))))
                 .isInstanceOf(Blocked.class);
     }
 
     @Test
     void hostListMismatchBlocksAllMembershipChanges() {
-        var otherName = Optional.of(new ReplicaReport("g2", 3, store(3), Optional.empty()));
+        var otherName = Optional.of(new ReplicaReport("g2", 3, storeIdOf(3), Optional.empty()));
         var otherGroup = report(
-                3, store(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, INITIAL_VOTERS, List.of(), List.of()));
+                3, storeIdOf(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, INITIAL_VOTERS, List.of(), List.of()));
 
-        assertThat(plan(1, List.of(wipedHost(1), leader(1, INITIAL_VOTERS), DOWN))
+        assertThat(plan(1, List.of(wipedHost(1), leaderReport(1, INITIAL_VOTERS), HOST_DOWN))
                         .toString())
                 .contains("Blocked", "the broker at mq2:3 is replica 1, but is at position 2");
-        assertThat(plan(1, List.of(empty(1), empty(2), otherName)).toString()).contains("Blocked", "broker group g2");
-        assertThat(plan(2, List.of(leader(1, INITIAL_VOTERS), wipedHost(2), otherGroup))
+        assertThat(plan(1, List.of(emptyHostReport(1), emptyHostReport(2), otherName))
+                        .toString())
+                .contains("Blocked", "broker group g2");
+        assertThat(plan(2, List.of(leaderReport(1, INITIAL_VOTERS), wipedHost(2), otherGroup))
                         .toString())
                 .contains("Blocked", "different broker groups");
     }
 
-    /** Checks every combination of the states in {@link #states} for the three hosts, from each host's position. */
+    /** Checks every combination of the states in {@link #possibleHostReports} for the three hosts, from each host's position. */
     @Test
     void noCombinationOfHostStatesLeadsToAnUnsafeStep() {
         Set<Class<?>> seen = new HashSet<>();
-        for (Optional<ReplicaReport> first : states(1)) {
-            for (Optional<ReplicaReport> second : states(2)) {
-                for (Optional<ReplicaReport> third : states(3)) {
+        for (Optional<ReplicaReport> first : possibleHostReports(1)) {
+            for (Optional<ReplicaReport> second : possibleHostReports(2)) {
+                for (Optional<ReplicaReport> third : possibleHostReports(3)) {
                     List<Optional<ReplicaReport>> hosts = List.of(first, second, third);
                     IntStream.rangeClosed(1, 3)
                             .filter(slot -> hosts.get(slot - 1).isPresent())
@@ -236,29 +243,29 @@ final class MembershipPlannerTest {
     }
 
     /** Returns what a host can report: nothing, one of its disks, or as leader any stage of another's replacement. */
-    private static List<Optional<ReplicaReport>> states(int slot) {
+    private static List<Optional<ReplicaReport>> possibleHostReports(int slot) {
         int next = slot + 10;
         List<Member> others =
                 INITIAL_VOTERS.stream().filter(member -> member.id() != slot).toList();
         List<Optional<ReplicaReport>> states = new ArrayList<>(List.of(
-                DOWN,
-                empty(slot),
-                empty(next),
-                Optional.of(new ReplicaReport("g1", slot, store(next), Optional.empty())),
-                report(slot, store(slot), view(false, 1, INITIAL_VOTERS)),
-                report(slot, store(slot), view(false, 50, INITIAL_VOTERS)),
-                report(next, store(next), view(false, 1, INITIAL_VOTERS)),
-                report(next, store(next), view(false, 50, with(others, voter(next)), slot)),
-                leader(slot, INITIAL_VOTERS)));
+                HOST_DOWN,
+                emptyHostReport(slot),
+                emptyHostReport(next),
+                Optional.of(new ReplicaReport("g1", slot, storeIdOf(next), Optional.empty())),
+                report(slot, storeIdOf(slot), view(false, 1, INITIAL_VOTERS)),
+                report(slot, storeIdOf(slot), view(false, 50, INITIAL_VOTERS)),
+                report(next, storeIdOf(next), view(false, 1, INITIAL_VOTERS)),
+                report(next, storeIdOf(next), view(false, 50, withMember(others, voter(next)), slot)),
+                leaderReport(slot, INITIAL_VOTERS)));
         int replaced = slot % 3 + 1;
         List<Member> rest = INITIAL_VOTERS.stream()
                 .filter(member -> member.id() != replaced)
                 .toList();
         for (boolean voter : List.of(false, true)) {
             for (boolean caughtUp : List.of(false, true)) {
-                Member joiner = new Member(replaced + 10, store(replaced + 10), voter, caughtUp);
-                states.add(leader(slot, with(INITIAL_VOTERS, joiner)));
-                states.add(leader(slot, with(rest, joiner), replaced));
+                Member joiner = new Member(replaced + 10, storeIdOf(replaced + 10), voter, caughtUp);
+                states.add(leaderReport(slot, withMember(INITIAL_VOTERS, joiner)));
+                states.add(leaderReport(slot, withMember(rest, joiner), replaced));
             }
         }
         return states;
@@ -274,7 +281,7 @@ final class MembershipPlannerTest {
         } else if (step instanceof FinishBootstrap finish) {
             return own.group().isEmpty()
                     && viewAt(hosts, finish.sourceSlot())
-                            .memberByStore(own.store())
+                            .memberByStore(own.storeId())
                             .isPresent();
         } else if (step instanceof ChangeId change) {
             return own.wasNeverMember()
@@ -286,14 +293,14 @@ final class MembershipPlannerTest {
             return leader.leading()
                     && !leader.retiredIds().contains(own.id())
                     && leader.members().stream()
-                            .noneMatch(m -> m.store().equals(own.store())
+                            .noneMatch(m -> m.storeId().equals(own.storeId())
                                     || (HostList.slotOf(m.id()) == slot && m.id() >= own.id()));
         } else if (step instanceof Remove remove) {
             GroupView leader = viewAt(hosts, remove.leaderSlot());
             return leader.leading()
                     && HostList.slotOf(remove.id()) == slot
                     && remove.id() < own.id()
-                    && leader.memberByStore(own.store())
+                    && leader.memberByStore(own.storeId())
                             .filter(self -> self.voter() || self.caughtUp())
                             .isPresent();
         } else if (step instanceof Promote promote) {
@@ -302,7 +309,7 @@ final class MembershipPlannerTest {
                     && leader.members().stream()
                             .filter(m -> HostList.slotOf(m.id()) == slot)
                             .toList()
-                            .equals(List.of(new Member(own.id(), own.store(), false, true)));
+                            .equals(List.of(new Member(own.id(), own.storeId(), false, true)));
         }
         return true;
     }
@@ -313,7 +320,7 @@ final class MembershipPlannerTest {
 
     private static MembershipStep planForSecondHost(
             Optional<ReplicaReport> own, List<Member> members, Integer... retired) {
-        return plan(2, List.of(leader(1, members, retired), own, DOWN));
+        return plan(2, List.of(leaderReport(1, members, retired), own, HOST_DOWN));
     }
 
     private static MembershipStep plan(int slot, List<Optional<ReplicaReport>> hosts) {
@@ -333,20 +340,20 @@ final class MembershipPlannerTest {
                 .nextStep();
     }
 
-    private static List<Optional<ReplicaReport>> allEmpty() {
-        return List.of(empty(1), empty(2), empty(3));
+    private static List<Optional<ReplicaReport>> allHostsEmpty() {
+        return List.of(emptyHostReport(1), emptyHostReport(2), emptyHostReport(3));
     }
 
-    private static Optional<ReplicaReport> empty(int id) {
-        return Optional.of(new ReplicaReport("g1", id, store(id), Optional.empty()));
+    private static Optional<ReplicaReport> emptyHostReport(int id) {
+        return Optional.of(new ReplicaReport("g1", id, storeIdOf(id), Optional.empty()));
     }
 
     private static Optional<ReplicaReport> wipedHost(int id) {
-        return Optional.of(new ReplicaReport("g1", id, NEW_DISK, Optional.empty()));
+        return Optional.of(new ReplicaReport("g1", id, NEW_STORE_ID, Optional.empty()));
     }
 
-    private static Optional<ReplicaReport> leader(int id, List<Member> members, Integer... retired) {
-        return report(id, store(id), view(true, 50, members, retired));
+    private static Optional<ReplicaReport> leaderReport(int id, List<Member> members, Integer... retired) {
+        return report(id, storeIdOf(id), view(true, 50, members, retired));
     }
 
     private static Optional<ReplicaReport> report(int id, UUID store, GroupView view) {
@@ -357,15 +364,15 @@ final class MembershipPlannerTest {
         return new GroupView(GROUP, leading, 0, 5, lastIndex, members, List.of(retired), List.of());
     }
 
-    private static List<Member> with(List<Member> members, Member another) {
+    private static List<Member> withMember(List<Member> members, Member another) {
         return Stream.concat(members.stream(), Stream.of(another)).toList();
     }
 
     private static Member voter(int id) {
-        return new Member(id, store(id), true, true);
+        return new Member(id, storeIdOf(id), true, true);
     }
 
-    private static UUID store(int id) {
+    private static UUID storeIdOf(int id) {
         return new UUID(0, id);
     }
 }

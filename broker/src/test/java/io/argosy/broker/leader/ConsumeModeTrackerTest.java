@@ -25,16 +25,16 @@ class ConsumeModeTrackerTest implements LeadershipView {
     private final SingleNodeRaft raft = new SingleNodeRaft(state.machine());
     private long term = 1;
     private long nowNanos;
-    private boolean featureOn = true;
+    private boolean featureEnabled = true;
 
     private final ConsumerMetadataReplicator replicator = new ConsumerMetadataReplicator(
             state.consumers(),
             new CommandProposer(raft, state.machine()::result),
             this,
-            () -> featureOn,
+            () -> featureEnabled,
             Runnable::run,
             InstantSource.fixed(Instant.EPOCH));
-    private final ConsumeModeTracker groups = new ConsumeModeTracker(replicator, () -> List.of("g"), () -> nowNanos);
+    private final ConsumeModeTracker tracker = new ConsumeModeTracker(replicator, () -> List.of("g"), () -> nowNanos);
 
     @Override
     public View view() {
@@ -50,87 +50,87 @@ class ConsumeModeTrackerTest implements LeadershipView {
 
     @Test
     void userWithManyUnreplicatedRecordsDoesNotDisplaceThoseOfOthers() {
-        featureOn = false;
-        groups.setBroadcasts("quiet", "g", true);
+        featureEnabled = false;
+        tracker.setBroadcasts("quiet", "g", true);
 
         for (int i = 0; i < 11_000; i++) {
             replicator.put("busy", new UUID(1, i), 1);
         }
 
-        assertThat(groups.isBroadcast("g")).isTrue();
+        assertThat(tracker.isBroadcast("g")).isTrue();
         assertThat(replicator.get(new UUID(1, 0))).isZero();
         assertThat(replicator.get(new UUID(1, 10_999))).isOne();
     }
 
     @Test
     void onlyANewLeaderWaitsForConnectedConsumersAndOnlyOnce() {
-        groups.retainConnected(Map.of("g", "user"));
-        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+        tracker.retainConnected(Map.of("g", "user"));
+        assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
 
         term++;
-        groups.retainConnected(Map.of());
+        tracker.retainConnected(Map.of());
         advanceTime(Duration.ofSeconds(5));
-        groups.retainConnected(Map.of());
-        assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.NEW_LEADER_GRACE.minusSeconds(5));
+        tracker.retainConnected(Map.of());
+        assertThat(tracker.reconnectTimeLeft("g")).contains(ClientRegistry.NEW_LEADER_GRACE.minusSeconds(5));
         advanceTime(ClientRegistry.NEW_LEADER_GRACE);
-        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+        assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
 
-        groups.retainConnected(Map.of());
+        tracker.retainConnected(Map.of());
         term++;
-        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+        assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
     }
 
     @Test
     void newLeaderKeepsWaitingAfterTheFirstConsumerReconnects() {
-        groups.onConnected("user", "g");
+        tracker.onConnected("user", "g");
         term++;
 
-        groups.onConnected("user", "g");
+        tracker.onConnected("user", "g");
 
-        assertThat(groups.reconnectTimeLeft("g")).isPresent();
+        assertThat(tracker.reconnectTimeLeft("g")).isPresent();
     }
 
     @Test
     void newLeaderDoesNotWaitForConsumersThatHadStopped() {
-        groups.onConnected("user", "g");
-        groups.retainConnected(Map.of());
+        tracker.onConnected("user", "g");
+        tracker.retainConnected(Map.of());
 
         term++;
 
-        assertThat(groups.reconnectTimeLeft("g")).isEmpty();
+        assertThat(tracker.reconnectTimeLeft("g")).isEmpty();
     }
 
     @Test
     void unchangedConsumerRecordWritesNoLogEntry() {
-        groups.setBroadcasts("user", "g", true);
+        tracker.setBroadcasts("user", "g", true);
 
-        groups.setBroadcasts("user", "g", true);
-        groups.setBroadcasts("user", "other", false);
+        tracker.setBroadcasts("user", "g", true);
+        tracker.setBroadcasts("user", "other", false);
 
         assertThat(raft.entries()).hasSize(1);
     }
 
     @Test
     void changeThatTheLogRejectedIsProposedAgain() {
-        raft.rejectWith(new ProposeResult.Busy("disk full"));
-        groups.setBroadcasts("user", "g", true);
-        raft.acceptAll();
+        raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
+        tracker.setBroadcasts("user", "g", true);
+        raft.acceptAllProposals();
 
         replicator.flush();
 
         term++;
-        assertThat(groups.isBroadcast("g")).isTrue();
+        assertThat(tracker.isBroadcast("g")).isTrue();
     }
 
     @Test
     void belowTheFeatureLevelARecordLastsForTheTermAndWritesNoEntry() {
-        featureOn = false;
+        featureEnabled = false;
 
-        groups.setBroadcasts("user", "g", true);
+        tracker.setBroadcasts("user", "g", true);
 
-        assertThat(groups.isBroadcast("g")).isTrue();
+        assertThat(tracker.isBroadcast("g")).isTrue();
         assertThat(raft.entries()).isEmpty();
         term++;
-        assertThat(groups.isBroadcast("g")).isFalse();
+        assertThat(tracker.isBroadcast("g")).isFalse();
     }
 }

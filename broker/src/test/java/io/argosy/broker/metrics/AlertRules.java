@@ -46,8 +46,8 @@ public final class AlertRules {
 
     public static List<Rule> all() throws IOException {
         List<Rule> rules = new ArrayList<>();
-        for (Map<?, ?> group : maps(load("alerts.yaml"), "groups")) {
-            for (Map<?, ?> rule : maps(group, "rules")) {
+        for (Map<?, ?> group : childMaps(load("alerts.yaml"), "groups")) {
+            for (Map<?, ?> rule : childMaps(group, "rules")) {
                 String expression = String.valueOf(rule.get("expr"));
                 Set<String> labels = findMatches(LABEL, String.valueOf(rule.get("annotations")), 1);
                 labels.addAll(findMatches(LABEL_MATCHER, expression, 1));
@@ -71,7 +71,7 @@ public final class AlertRules {
     }
 
     /** The maps in the list under the key. */
-    static List<Map<?, ?>> maps(Map<?, ?> parent, String key) {
+    static List<Map<?, ?>> childMaps(Map<?, ?> parent, String key) {
         List<Map<?, ?>> maps = new ArrayList<>();
         ((List<?>) requireNonNull(parent.get(key), key)).forEach(each -> maps.add((Map<?, ?>) each));
         return maps;

@@ -26,9 +26,9 @@ final class AlertRulesTest {
     void eachAlertHasAFiringAndANonFiringTestCase() throws IOException {
         Set<String> come = new TreeSet<>();
         Set<String> stayAway = new TreeSet<>();
-        for (Map<?, ?> test : AlertRules.maps(AlertRules.load("alerts.test.yaml"), "tests")) {
-            for (Map<?, ?> map : AlertRules.maps(test, "alert_rule_test")) {
-                boolean comes = !AlertRules.maps(map, "exp_alerts").isEmpty();
+        for (Map<?, ?> test : AlertRules.childMaps(AlertRules.load("alerts.test.yaml"), "tests")) {
+            for (Map<?, ?> map : AlertRules.childMaps(test, "alert_rule_test")) {
+                boolean comes = !AlertRules.childMaps(map, "exp_alerts").isEmpty();
                 (comes ? come : stayAway).add(String.valueOf(map.get("alertname")));
             }
         }

@@ -24,29 +24,29 @@ import org.junit.jupiter.api.Test;
 
 final class ConsumerGroupMetricsTest {
 
-    private final List<String> names = new ArrayList<>();
+    private final List<String> groupNames = new ArrayList<>();
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final Map<String, Pause> pauses = new HashMap<>();
-    private final Map<String, Long> deadLetters = new HashMap<>();
-    private long deletedUnread;
-    private boolean replicated;
+    private final Map<String, Long> deadLetterCounts = new HashMap<>();
+    private long deletedUnreadCount;
+    private boolean countsAreReplicated;
     private final ConsumerGroupMetrics metrics = new ConsumerGroupMetrics(
             registry,
             new ConsumerGroupMetrics.Sources(
                     new ConsumerGroupViews() {
                         @Override
                         public boolean hasReplicatedDeletionCounts() {
-                            return replicated;
+                            return countsAreReplicated;
                         }
 
                         @Override
-                        public long deletedWithoutGroup(int topicId) {
+                        public long messagesDeletedWithoutConsumerGroup(int topicId) {
                             return 0;
                         }
 
                         @Override
                         public List<String> groups() {
-                            return List.copyOf(names);
+                            return List.copyOf(groupNames);
                         }
 
                         @Override
@@ -60,7 +60,8 @@ final class ConsumerGroupMetricsTest {
 
                         @Override
                         public Optional<GroupView> group(String name) {
-                            QueueView queue = new QueueView(1, 0, 5, 0, 0, 7, OptionalLong.empty(), deletedUnread, 12);
+                            QueueView queue =
+                                    new QueueView(1, 0, 5, 0, 0, 7, OptionalLong.empty(), deletedUnreadCount, 12);
                             return Optional.of(new GroupView(name, 1, 0, List.of(queue), Map.of()));
                         }
 
@@ -82,7 +83,7 @@ final class ConsumerGroupMetricsTest {
                     topic -> "orders",
                     (topic, queue, offset) -> OptionalLong.of(1_000),
                     () -> List.of(new Loss("zzz", topicView("orders", 1, 1, Duration.ofHours(1)), 9)),
-                    group -> deadLetters.getOrDefault(group, 0L),
+                    group -> deadLetterCounts.getOrDefault(group, 0L),
                     (group, queues) ->
                             group.equals("billing") ? Optional.of(new RetryCounts(20, 3, 50)) : Optional.empty(),
                     () -> Set.of("new"),
@@ -91,7 +92,7 @@ final class ConsumerGroupMetricsTest {
 
     @Test
     void lagAndItsAgeAreExportedByGroupAndTopic() {
-        names.add("billing");
+        groupNames.add("billing");
 
         metrics.update();
 
@@ -106,19 +107,19 @@ final class ConsumerGroupMetricsTest {
 
     @Test
     void retriesAreExportedOnlyIfTheyAreKnown() {
-        names.addAll(List.of("billing", "unknown"));
+        groupNames.addAll(List.of("billing", "unknown"));
 
         metrics.update();
 
         assertThat(registry.get("argosy.group.pending.retries").gauges())
                 .extracting(gauge -> gauge.getId().getTag("group") + " " + gauge.value())
                 .containsExactly("billing 23.0");
-        assertThat(total("argosy.group.retries", "group", "billing")).isEqualTo(50);
+        assertThat(sumOfMetric("argosy.group.retries", "group", "billing")).isEqualTo(50);
     }
 
     @Test
     void groupBackoffIsExported() {
-        names.addAll(List.of("billing", "down"));
+        groupNames.addAll(List.of("billing", "down"));
 
         metrics.update();
 
@@ -129,7 +130,7 @@ final class ConsumerGroupMetricsTest {
 
     @Test
     void rejectedFilterIsExportedForAGroupWithoutDeliveries() {
-        names.add("billing");
+        groupNames.add("billing");
 
         metrics.update();
 
@@ -141,53 +142,53 @@ final class ConsumerGroupMetricsTest {
     /** Prometheus takes a first value for no increase: the first loss would go unnoticed. */
     @Test
     void lossesAndDeadLettersAreCountedFromZero() {
-        names.add("billing");
+        groupNames.add("billing");
         metrics.update();
 
-        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+        assertThat(sumOfMetric("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
                 .isZero();
-        assertThat(total("argosy.group.dead.letters", "group", "billing")).isZero();
+        assertThat(sumOfMetric("argosy.group.dead.letters", "group", "billing")).isZero();
 
-        deletedUnread = 5;
-        deadLetters.put("billing", 2L);
+        deletedUnreadCount = 5;
+        deadLetterCounts.put("billing", 2L);
         metrics.update();
 
-        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+        assertThat(sumOfMetric("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
                 .isEqualTo(5);
-        assertThat(total("argosy.group.dead.letters", "group", "billing")).isEqualTo(2);
+        assertThat(sumOfMetric("argosy.group.dead.letters", "group", "billing")).isEqualTo(2);
     }
 
     @Test
     void topicDeletionLowersTheDeadLetterCountButNotTheLossCount() {
-        names.add("billing");
-        deletedUnread = 5;
-        deadLetters.put("billing", 2L);
+        groupNames.add("billing");
+        deletedUnreadCount = 5;
+        deadLetterCounts.put("billing", 2L);
         metrics.update();
-        deletedUnread = 3;
-        deadLetters.clear();
+        deletedUnreadCount = 3;
+        deadLetterCounts.clear();
         metrics.update();
 
-        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+        assertThat(sumOfMetric("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
                 .isEqualTo(5);
-        assertThat(total("argosy.group.dead.letters", "group", "billing")).isZero();
+        assertThat(sumOfMetric("argosy.group.dead.letters", "group", "billing")).isZero();
     }
 
     @Test
     void lossesFromBeforeFeatureLevel17DoNotHideNewOnes() {
-        names.add("billing");
-        deletedUnread = 500;
+        groupNames.add("billing");
+        deletedUnreadCount = 500;
         metrics.update();
-        replicated = true;
-        deletedUnread = 3;
+        countsAreReplicated = true;
+        deletedUnreadCount = 3;
         metrics.update();
 
-        assertThat(total("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
+        assertThat(sumOfMetric("argosy.group.deleted.unread", "group", "billing", "topic", "orders"))
                 .isEqualTo(3);
     }
 
     @Test
     void pausedGaugeIsSetUntilThePauseExpires() {
-        names.addAll(List.of("billing", "shipping", "mailing"));
+        groupNames.addAll(List.of("billing", "shipping", "mailing"));
         pauses.put("billing", new Pause(4_001, "bad release"));
         pauses.put("shipping", new Pause(4_000, "over"));
         metrics.update();
@@ -199,9 +200,9 @@ final class ConsumerGroupMetricsTest {
 
     @Test
     void groupThatIsDeletedHasNoMetricsAnyMore() {
-        names.add("billing");
+        groupNames.add("billing");
         metrics.update();
-        names.clear();
+        groupNames.clear();
         metrics.update();
 
         assertThat(registry.find("argosy.group.deleted.unread").meters()).isEmpty();
@@ -209,7 +210,7 @@ final class ConsumerGroupMetricsTest {
         assertThat(registry.find("argosy.group.paused").meters()).isEmpty();
     }
 
-    private double total(String name, String... tags) {
+    private double sumOfMetric(String name, String... tags) {
         return registry.get(name).tags(tags).functionCounter().count();
     }
 
@@ -219,12 +220,12 @@ final class ConsumerGroupMetricsTest {
 
     @Test
     void groupsBeyondTheMetricLimitAreCounted() {
-        IntStream.range(0, ConsumerGroupMetrics.GROUP_TOPICS_MAX + 12).forEach(i -> names.add("g" + i));
+        IntStream.range(0, ConsumerGroupMetrics.GROUP_TOPICS_MAX + 12).forEach(i -> groupNames.add("g" + i));
 
         metrics.update();
 
         assertThat(registry.get("argosy.group.lag.messages").gauges()).hasSize(ConsumerGroupMetrics.GROUP_TOPICS_MAX);
         assertThat(registry.get("argosy.group.omitted").gauge().value()).isEqualTo(12);
-        assertThat(total("argosy.group.deleted.unread", "group", "zzz")).isEqualTo(9);
+        assertThat(sumOfMetric("argosy.group.deleted.unread", "group", "zzz")).isEqualTo(9);
     }
 }

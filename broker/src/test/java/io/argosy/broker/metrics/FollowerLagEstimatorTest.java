@@ -21,52 +21,55 @@ final class FollowerLagEstimatorTest {
 
     @Test
     void caughtUpFollowerHasZeroLag() {
-        lag.sample(leader(1, 100, 100), seconds(0));
+        lag.sample(leaderStatus(1, 100, 100), seconds(0));
 
-        assertThat(lag.seconds(leader(1, 100, 100), PEER, seconds(50))).isZero();
+        assertThat(lag.lagSeconds(leaderStatus(1, 100, 100), PEER, seconds(50))).isZero();
     }
 
     @Test
     void lagIsTheTimeSinceTheLeaderWasAtTheFollowersIndex() {
         for (int second = 0; second <= 10; second++) {
-            lag.sample(leader(1, 100L * second, 0), seconds(second));
+            lag.sample(leaderStatus(1, 100L * second, 0), seconds(second));
         }
 
-        assertThat(lag.seconds(leader(1, 1000, 450), PEER, seconds(10))).isEqualTo(6);
-        assertThat(lag.seconds(leader(1, 1000, 999), PEER, seconds(10))).isEqualTo(1);
+        assertThat(lag.lagSeconds(leaderStatus(1, 1000, 450), PEER, seconds(10)))
+                .isEqualTo(6);
+        assertThat(lag.lagSeconds(leaderStatus(1, 1000, 999), PEER, seconds(10)))
+                .isEqualTo(1);
     }
 
     @Test
     void followerBehindTheOldestSampleIsAtLeastThatFarBehind() {
         for (int second = 0; second < 2000; second++) {
-            lag.sample(leader(1, 100L * second, 0), seconds(second));
+            lag.sample(leaderStatus(1, 100L * second, 0), seconds(second));
         }
 
-        assertThat(lag.seconds(leader(1, 199_900, 0), PEER, seconds(1999))).isEqualTo(599);
+        assertThat(lag.lagSeconds(leaderStatus(1, 199_900, 0), PEER, seconds(1999)))
+                .isEqualTo(599);
     }
 
     @Test
     void newTermResetsTheEstimate() {
-        lag.sample(leader(1, 100, 0), seconds(0));
-        lag.sample(leader(3, 200, 0), seconds(60));
+        lag.sample(leaderStatus(1, 100, 0), seconds(0));
+        lag.sample(leaderStatus(3, 200, 0), seconds(60));
 
-        assertThat(lag.seconds(leader(3, 200, 0), PEER, seconds(61))).isEqualTo(1);
+        assertThat(lag.lagSeconds(leaderStatus(3, 200, 0), PEER, seconds(61))).isEqualTo(1);
     }
 
     @Test
     void nonLeaderHasNoEstimate() {
-        lag.sample(leader(1, 100, 0), seconds(0));
+        lag.sample(leaderStatus(1, 100, 0), seconds(0));
         RaftStatus follower = status(RaftRole.FOLLOWER, 2, 100, 0);
         lag.sample(follower, seconds(1));
 
-        assertThat(lag.seconds(follower, PEER, seconds(2))).isZero();
+        assertThat(lag.lagSeconds(follower, PEER, seconds(2))).isZero();
     }
 
     private static long seconds(long seconds) {
         return TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    private static RaftStatus leader(long term, long lastIndex, long matchIndex) {
+    private static RaftStatus leaderStatus(long term, long lastIndex, long matchIndex) {
         return status(RaftRole.LEADER, term, lastIndex, matchIndex);
     }
 

@@ -25,7 +25,7 @@ final class MeteredCallTest {
                 .setMessage("a text that is long enough to need two bytes for the length of the status ".repeat(3))
                 .build();
 
-        assertThat(MeteredCall.code(SendMessageResponse.newBuilder()
+        assertThat(MeteredCall.readStatusCode(SendMessageResponse.newBuilder()
                         .setStatus(status)
                         .build()
                         .toByteString()))
@@ -38,9 +38,10 @@ final class MeteredCallTest {
                 .setMessage(Message.newBuilder().setTopic(Resource.newBuilder().setName("orders")))
                 .build();
 
-        assertThat(MeteredCall.code(message.toByteString())).isZero();
-        assertThat(MeteredCall.code(ByteString.EMPTY)).isZero();
-        assertThat(MeteredCall.code(ByteString.copyFrom(new byte[] {0x0a, (byte) 0x80, (byte) 0x80, (byte) 0x80})))
+        assertThat(MeteredCall.readStatusCode(message.toByteString())).isZero();
+        assertThat(MeteredCall.readStatusCode(ByteString.EMPTY)).isZero();
+        assertThat(MeteredCall.readStatusCode(
+                        ByteString.copyFrom(new byte[] {0x0a, (byte) 0x80, (byte) 0x80, (byte) 0x80})))
                 .isZero();
     }
 }

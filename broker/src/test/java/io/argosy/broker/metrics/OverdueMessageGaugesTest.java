@@ -46,7 +46,7 @@ final class OverdueMessageGaugesTest {
     }
 
     @Test
-    void transactionIsParkedAfterTheTimeForAllChecks() {
+    void transactionCountsAsParkedOnceItsCheckPeriodHasElapsed() {
         send(propertiesWithId("half").setMessageType(MessageType.TRANSACTION));
 
         leader.nowMillis.addAndGet(Duration.ofMinutes(7).toMillis());

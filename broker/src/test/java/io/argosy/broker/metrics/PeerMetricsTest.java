@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class PeerMetricsTest {
 
-    private static final List<String> NAMES = List.of(
+    private static final List<String> METRIC_NAMES = List.of(
             "argosy.raft.follower.lag.entries", "argosy.raft.follower.lag.seconds", "argosy.raft.peer.reachable");
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -31,7 +31,8 @@ final class PeerMetricsTest {
     void configuredPeersAreExportedBeforeBootstrap() {
         metrics.run();
 
-        assertThat(NAMES).allSatisfy(name -> assertThat(peers(name)).containsExactlyInAnyOrder("2", "3"));
+        assertThat(METRIC_NAMES)
+                .allSatisfy(name -> assertThat(peersWithMetric(name)).containsExactlyInAnyOrder("2", "3"));
     }
 
     /** As after {@code argosy raft replace --replica 2 --with 4}. */
@@ -40,7 +41,8 @@ final class PeerMetricsTest {
         status = leaderStatus(1, 3, 4);
         metrics.run();
 
-        assertThat(NAMES).allSatisfy(name -> assertThat(peers(name)).containsExactlyInAnyOrder("3", "4"));
+        assertThat(METRIC_NAMES)
+                .allSatisfy(name -> assertThat(peersWithMetric(name)).containsExactlyInAnyOrder("3", "4"));
         assertThat(registry.get("argosy.raft.follower.lag.entries")
                         .tag("peer", "4")
                         .gauge()
@@ -53,7 +55,7 @@ final class PeerMetricsTest {
                 .isEqualTo(1);
     }
 
-    private Set<String> peers(String name) {
+    private Set<String> peersWithMetric(String name) {
         return registry.get(name).gauges().stream()
                 .map(gauge -> gauge.getId().getTag("peer"))
                 .collect(toSet());

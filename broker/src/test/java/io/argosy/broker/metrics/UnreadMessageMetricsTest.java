@@ -30,7 +30,7 @@ final class UnreadMessageMetricsTest {
 
     private Collection<FunctionCounter> countersAtStart() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        var monitor = new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, () -> 0);
+        var monitor = new UnreadDeletionMonitor(leader.groupTable, leader.topics, leader.queues::trimCount, () -> 0);
         new UnreadMessageMetrics(registry, new UnreadMessageMetrics.Sources(leader.topics, monitor, List::of)).update();
         return registry.find("argosy.topic.deleted.unread").functionCounters();
     }

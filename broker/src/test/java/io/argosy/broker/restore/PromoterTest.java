@@ -83,17 +83,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Promotes a standby on the test's thread, while the test acts as the primary. */
 final class PromoterTest {
 
-    private static final long MILLIS = 1_700_000_000_000L;
+    private static final long START_MILLIS = 1_700_000_000_000L;
     private static final long STATE_BYTES = 32 << 20;
     private static final UUID TIMELINE_1 = new UUID(1, 1);
     private static final UUID TIMELINE_2 = new UUID(1, 2);
     private static final TimelineOwner PRIMARY = new TimelineOwner(new UUID(2, 1), 0);
-    private static final Seal RESET = new Seal(Seal.Reason.RESET, PRIMARY.groupUuid(), MILLIS);
+    private static final Seal RESET_SEAL = new Seal(Seal.Reason.RESET, PRIMARY.groupUuid(), START_MILLIS);
     private static final ClusterSecret SECRET =
             ClusterSecret.of("a secret for this test".getBytes(StandardCharsets.UTF_8));
     private static final long HOUR = 3_600_000;
-    private static final PromoteStandbyRequest COPY = PromoteStandbyRequest.getDefaultInstance();
-    private static final PromoteStandbyRequest TAKE_OVER =
+    private static final PromoteStandbyRequest COPY_REQUEST = PromoteStandbyRequest.getDefaultInstance();
+    private static final PromoteStandbyRequest TAKE_OVER_REQUEST =
             PromoteStandbyRequest.newBuilder().setTakeOver(true).build();
     private static final PassedOnBy OPERATOR = PassedOnBy.getDefaultInstance();
 
@@ -104,49 +104,49 @@ final class PromoterTest {
     private final InMemoryStore store = new InMemoryStore();
 
     private final Archive archive = new Archive(store.withFaults(FaultPolicy.NONE), ArchiveKeys.NONE, "g1");
-    private JournalWriter primary;
+    private JournalWriter primaryJournal;
     private RestoreFile file;
-    private long nowMillis = MILLIS;
+    private long nowMillis = START_MILLIS;
     private long capacityBytes = 1 << 30;
     private ClusterSecret secret = SECRET;
     private InMemoryStore backupStore = store;
-    private Optional<BackupReplayer> started = Optional.empty();
-    private Optional<Instant> restoreTo = Optional.empty();
+    private Optional<BackupReplayer> startedReplayer = Optional.empty();
+    private Optional<Instant> restoreTime = Optional.empty();
 
     @BeforeEach
     void writeBackup() throws IOException {
         file = RestoreFile.open(new FileSystemDisk(), directory.resolve("standby"));
-        primary = openWriter(TIMELINE_1, MILLIS);
+        primaryJournal = openWriter(TIMELINE_1, START_MILLIS);
         commitCheckpoint(append(), append());
     }
 
     private void commitCheckpoint(LogEntry... entries) throws IOException {
-        UUID timeline = primary.head().timeline();
+        UUID timeline = primaryJournal.head().timeline();
         try (RocksStateStore state = RocksStateStore.open(directory.resolve("primary-" + timeline), STATE_BYTES)) {
             ReplicatedState.of(state).machine().apply(List.of(entries));
             Path snapshot = directory.resolve("snapshot-" + timeline);
-            CheckpointUpload upload = primary.beginCheckpoint(state.snapshot(snapshot), 1, snapshot, 1, false);
+            CheckpointUpload upload = primaryJournal.beginCheckpoint(state.snapshot(snapshot), 1, snapshot, 1, false);
             while (upload.uploadNext()) {
-                assertThat(upload.doneBytes()).isLessThanOrEqualTo(upload.totalBytes());
+                assertThat(upload.processedBytes()).isLessThanOrEqualTo(upload.totalBytes());
             }
-            primary.commitCheckpoint(upload, MILLIS);
+            primaryJournal.commitCheckpoint(upload, START_MILLIS);
         }
     }
 
     @AfterEach
     void closeStandby() throws IOException {
-        if (started.isPresent()) {
-            started.get().close();
+        if (startedReplayer.isPresent()) {
+            startedReplayer.get().close();
         }
     }
 
     private JournalWriter openWriter(UUID timeline, long nowMillis) throws IOException {
-        return archive.openWriter(timeline, PRIMARY, new LogPosition(0, 0, MILLIS, 0), nowMillis);
+        return archive.openWriter(timeline, PRIMARY, new LogPosition(0, 0, START_MILLIS, 0), nowMillis);
     }
 
     /** Adds one entry to the primary's timeline. */
     private LogEntry append() {
-        return appendAt(MILLIS);
+        return appendAt(START_MILLIS);
     }
 
     private LogEntry appendAt(long timeMillis) {
@@ -154,13 +154,13 @@ final class PromoterTest {
     }
 
     private LogEntry appendCommand(Command command) {
-        ChunkBuilder chunk = new ChunkBuilder(primary.head().last());
+        ChunkBuilder chunk = new ChunkBuilder(primaryJournal.head().lastPosition());
         long timeMillis = command.timestampMillis();
-        LogEntry entry = LogEntry.of(chunk.previous().index() + 1, 1, EntryType.COMMAND, command.encode());
+        LogEntry entry = LogEntry.of(chunk.previousPosition().index() + 1, 1, EntryType.COMMAND, command.encode());
         chunk.add(new ArchivedEntry(
                 entry.index(), entry.term(), entry.type().code(), timeMillis, entry.payloadCrc(), entry.payload()));
         try {
-            primary.commitChunks(List.of(primary.upload(chunk, 1)), timeMillis);
+            primaryJournal.commitChunks(List.of(primaryJournal.upload(chunk, 1)), timeMillis);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -173,13 +173,13 @@ final class PromoterTest {
     }
 
     /** Starts a standby whose other replicas report the given facts. */
-    private Promoter standbyWith(ReplicaFacts.Builder... others) throws IOException {
+    private Promoter standbyWithPeers(ReplicaFacts.Builder... others) throws IOException {
         return standby(Optional.empty(), 1 + others.length, new FakePeers(List.of(others)));
     }
 
     private static ReplicaFacts.Builder healthyReplica() {
         return ReplicaFacts.newBuilder()
-                .setClockMillis(MILLIS)
+                .setClockMillis(START_MILLIS)
                 .setCapacityBytes(1 << 30)
                 .setUnlocksUsers(true);
     }
@@ -187,7 +187,7 @@ final class PromoterTest {
     /** The replicas from ID 2 on, which have agreed on the membership. */
     private final class FakePeers implements RestorePeers {
         private final List<ReplicaFacts.Builder> facts;
-        private Set<Integer> allowingReplay = Set.of();
+        private Set<Integer> replicasAllowingReplay = Set.of();
         private Consumer<Boolean> onQuery = pause -> {};
 
         FakePeers(List<ReplicaFacts.Builder> facts) {
@@ -202,7 +202,7 @@ final class PromoterTest {
                 var response = SyncStandbyResponse.newBuilder()
                         .setGroupName("g1")
                         .setReplicaId(id)
-                        .setAllowsReplay(allowingReplay.contains(id))
+                        .setAllowsReplay(replicasAllowingReplay.contains(id))
                         .setRecord(file.record())
                         .setInfo(RestoreInfo.newBuilder().setChecksPromotion(true));
                 peers.add(new Peer(
@@ -220,7 +220,7 @@ final class PromoterTest {
     }
 
     private long nanos() {
-        return TimeUnit.MILLISECONDS.toNanos(nowMillis - MILLIS);
+        return TimeUnit.MILLISECONDS.toNanos(nowMillis - START_MILLIS);
     }
 
     private Promoter standby(Optional<UUID> timeline, int replicaCount, RestorePeers peers) throws IOException {
@@ -236,7 +236,7 @@ final class PromoterTest {
                 RaftConfig.ElectionTiming.DEFAULT,
                 RaftConfig.ReplicationLimits.DEFAULT,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
-        RestoreConfig config = new RestoreConfig("file:/backup", restoreTo, timeline);
+        RestoreConfig config = new RestoreConfig("file:/backup", restoreTime, timeline);
         ArchiveOpener opener = () -> new Archive(store, ArchiveKeys.NONE, "g1");
         FileSystemDisk disk = new FileSystemDisk();
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
@@ -259,7 +259,7 @@ final class PromoterTest {
                 this::nanos,
                 new SplittableRandom(1));
         BackupReplayer replayer = new BackupReplayer(dependencies, file);
-        started = Optional.of(replayer);
+        startedReplayer = Optional.of(replayer);
         replay();
         return new Promoter(dependencies, file, agreement, replayer, new ReplicaInspector(dependencies, replayer));
     }
@@ -267,11 +267,11 @@ final class PromoterTest {
     private void replay() {
         Duration wait;
         do {
-            wait = replayer().step();
+            wait = replayer().replayStep();
         } while (wait.isZero());
     }
 
-    private static PromoteStandbyRequest acceptingLoss(PromoteStandbyRequest request, PromotionLoss loss) {
+    private static PromoteStandbyRequest withAcceptedLoss(PromoteStandbyRequest request, PromotionLoss loss) {
         return request.toBuilder().addAcceptedLosses(loss.label()).build();
     }
 
@@ -286,9 +286,9 @@ final class PromoterTest {
     }
 
     /** Checks that a take-over succeeds only if it accepts the loss. */
-    private Promotion takeOverWith(Promoter promoter, PromotionLoss loss, String reason) throws Exception {
-        assertRejected(promoter, TAKE_OVER, reason, "--accept-loss " + loss.label());
-        Promotion promotion = promoter.promote(acceptingLoss(TAKE_OVER, loss), OPERATOR);
+    private Promotion takeOverAcceptingLoss(Promoter promoter, PromotionLoss loss, String reason) throws Exception {
+        assertRejected(promoter, TAKE_OVER_REQUEST, reason, "--accept-loss " + loss.label());
+        Promotion promotion = promoter.promote(withAcceptedLoss(TAKE_OVER_REQUEST, loss), OPERATOR);
         assertThat(promotion.getWarning()).contains(reason);
         return promotion;
     }
@@ -301,23 +301,23 @@ final class PromoterTest {
         IntStream.range(0, count)
                 .forEach(i -> settings.addUsersBuilder().setName("user" + i).addSecrets(ByteString.EMPTY));
         var users = new ReplaceClusterSettings(
-                MILLIS,
+                START_MILLIS,
                 0,
                 new SettingsVersion(TIMELINE_1, 1, "g1", 1),
                 settings.build().toByteString().asReadOnlyByteBuffer());
-        primary.commitUsers(primary.head().last().index() + 1, users.encode(), MILLIS);
+        primaryJournal.commitUserTable(primaryJournal.head().lastPosition().index() + 1, users.encode(), START_MILLIS);
     }
 
-    private static PromoteStandbyRequest takeOverWithMark(UUID timeline, long index) {
-        return TAKE_OVER.toBuilder()
+    private static PromoteStandbyRequest requestWithHandOverMark(UUID timeline, long index) {
+        return TAKE_OVER_REQUEST.toBuilder()
                 .setExpectedMark(new HandOverMark("g1", timeline, index).toString())
                 .build();
     }
 
     private PromoteStandbyRequest handOver() throws IOException {
         long index = append().index();
-        primary.commitHandOverMark(MILLIS);
-        return takeOverWithMark(TIMELINE_1, index);
+        primaryJournal.commitHandOverMark(START_MILLIS);
+        return requestWithHandOverMark(TIMELINE_1, index);
     }
 
     private interface PrimaryAction {
@@ -325,7 +325,7 @@ final class PromoterTest {
     }
 
     /** Runs an action once, after the first checks of a take-over and before its seal. */
-    private void beforeTheSeal(PrimaryAction action) {
+    private void runBeforeTimelineSeal(PrimaryAction action) {
         store.setFaults((operation, key) -> {
             if (operation == InMemoryStore.Operation.CREATE && key.contains("/journal/")) {
                 store.setFaults(FaultPolicy.NONE);
@@ -340,7 +340,7 @@ final class PromoterTest {
     }
 
     private BackupReplayer replayer() {
-        return started.orElseThrow();
+        return startedReplayer.orElseThrow();
     }
 
     private long replayedIndex() {
@@ -360,7 +360,7 @@ final class PromoterTest {
         PeerProver prover = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60));
         var peers = new GrpcRestorePeers(new TreeMap<>(Map.of(2, address)), prover, this::nanos);
         Promoter promoter = standby(Optional.empty(), 2, peers);
-        NettyServerBuilder builder = PeerEndpoints.listener(address.resolve(), 1 << 20);
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(address.resolve(), 1 << 20);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         builder.addService(new StandbyGrpc.StandbyImplBase() {
             @Override
@@ -378,7 +378,7 @@ final class PromoterTest {
             assertThat(peers.queryState(false).get(0).failure()).isEqualTo("does not respond");
             second.start();
 
-            assertThat(promoter.promote(COPY, OPERATOR).getEndIndex()).isEqualTo(2);
+            assertThat(promoter.promote(COPY_REQUEST, OPERATOR).getEndIndex()).isEqualTo(2);
         } finally {
             second.shutdownNow();
         }
@@ -394,7 +394,7 @@ final class PromoterTest {
                 if (key.equals("g1/")) {
                     store.setFaults(FaultPolicy.NONE);
                     append();
-                    var unused = replayer().step();
+                    var unused = replayer().replayStep();
                     store.setFaults(this);
                 }
                 return Fault.NONE;
@@ -402,17 +402,17 @@ final class PromoterTest {
         };
         store.setFaults(interleave);
 
-        Promotion promotion = promoter.promote(COPY, OPERATOR);
+        Promotion promotion = promoter.promote(COPY_REQUEST, OPERATOR);
 
-        assertThat(primary.head().last().index()).isGreaterThan(promotion.getEndIndex());
+        assertThat(primaryJournal.head().lastPosition().index()).isGreaterThan(promotion.getEndIndex());
         assertThat(replayedIndex()).isEqualTo(promotion.getEndIndex());
     }
 
     @Test
     void replayEndsAtTheLastEntryThatIsNotAfterTheRestoreTime() throws Exception {
-        LogEntry last = appendAt(MILLIS + 1_000);
-        appendAt(MILLIS + 1_001);
-        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 1_000));
+        LogEntry last = appendAt(START_MILLIS + 1_000);
+        appendAt(START_MILLIS + 1_001);
+        restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 1_000));
 
         standby(Optional.empty());
 
@@ -421,30 +421,30 @@ final class PromoterTest {
 
     @Test
     void replayContinuesAfterAFailedPromotion() throws Exception {
-        primary.commitUsers(2, ByteBuffer.allocate(1), MILLIS);
+        primaryJournal.commitUserTable(2, ByteBuffer.allocate(1), START_MILLIS);
         Promoter promoter = standby(Optional.empty());
         store.setFaults((operation, key) -> key.contains("/users/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        assertThatThrownBy(() -> promoter.promote(COPY, OPERATOR)).hasMessageContaining("injected fault");
+        assertThatThrownBy(() -> promoter.promote(COPY_REQUEST, OPERATOR)).hasMessageContaining("injected fault");
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        var unused = replayer().step();
+        var unused = replayer().replayStep();
 
         assertThat(replayer().progress().problem()).contains("injected fault");
     }
 
     @Test
-    void pauseEndsWhenAllOtherReplicasAllowTheReplay() throws Exception {
+    void pausedReplayResumesWhenAllOtherReplicasAllowIt() throws Exception {
         FakePeers peers = new FakePeers(List.of(healthyReplica(), healthyReplica()));
         try (RestoringReplica replica = replicaWith(peers)) {
             append();
-            replica.sync(true);
-            peers.allowingReplay = Set.of(2);
+            replica.handlePeerStateQuery(true);
+            peers.replicasAllowingReplay = Set.of(2);
             assertThat(pollAndReplay(replica)).isEqualTo(2);
 
-            peers.allowingReplay = Set.of(2, 3);
+            peers.replicasAllowingReplay = Set.of(2, 3);
             peers.onQuery = pause -> {
                 nowMillis++;
-                replica.sync(true);
+                replica.handlePeerStateQuery(true);
             };
             assertThat(pollAndReplay(replica))
                     .as("paused again during the poll")
@@ -456,15 +456,16 @@ final class PromoterTest {
     }
 
     @Test
-    void replicaForbidsTheReplayFromItsPauseRequestUntilTheRejection() throws Exception {
+    void promotingReplicaKeepsReplayPausedUntilThePromotionIsRejected() throws Exception {
         FakePeers peers = new FakePeers(List.of(healthyReplica().setCapacityBytes(1)));
         try (RestoringReplica replica = replicaWith(peers)) {
             peers.onQuery =
-                    pause -> assertThat(replica.sync(false).getAllowsReplay()).isEqualTo(!pause);
+                    pause -> assertThat(replica.handlePeerStateQuery(false).getAllowsReplay())
+                            .isEqualTo(!pause);
 
-            assertThatThrownBy(() -> replica.promote(COPY, OPERATOR)).hasMessageContaining("free-space");
+            assertThatThrownBy(() -> replica.promote(COPY_REQUEST, OPERATOR)).hasMessageContaining("free-space");
 
-            assertThat(replica.sync(false).getAllowsReplay()).isTrue();
+            assertThat(replica.handlePeerStateQuery(false).getAllowsReplay()).isTrue();
         }
     }
 
@@ -484,34 +485,34 @@ final class PromoterTest {
 
     /** Begins a timeline that does not continue the standby's data. */
     private void resetBackup() throws IOException {
-        archive.seal(TIMELINE_1, RESET);
-        primary = openWriter(TIMELINE_2, MILLIS + 1);
-        commitCheckpoint(appendAt(MILLIS + 1), appendAt(MILLIS + 1), appendAt(MILLIS + 1));
+        archive.seal(TIMELINE_1, RESET_SEAL);
+        primaryJournal = openWriter(TIMELINE_2, START_MILLIS + 1);
+        commitCheckpoint(appendAt(START_MILLIS + 1), appendAt(START_MILLIS + 1), appendAt(START_MILLIS + 1));
     }
 
     @Test
-    void replayThatMustStartAgainIsNoLoss() throws Exception {
+    void takeOverAfterABackupResetRequiresANewReplayInsteadOfAcceptingDataLoss() throws Exception {
         Promoter promoter = standby(Optional.empty());
         resetBackup();
 
-        assertRejected(promoter, acceptingLoss(TAKE_OVER, PromotionLoss.NEWER_ENTRIES), "wait until");
+        assertRejected(promoter, withAcceptedLoss(TAKE_OVER_REQUEST, PromotionLoss.NEWER_ENTRIES), "wait until");
         replay();
 
-        assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(3);
     }
 
     @Test
-    void replayThatMustStartAgainReportsTheSealOfAnotherReplica() throws Exception {
+    void takeOverAfterABackupResetReportsThatAnotherReplicaSealedTheTimeline() throws Exception {
         Promoter promoter = standby(Optional.empty());
         resetBackup();
         UUID self = file.membership().orElseThrow().groupUuid();
-        archive.seal(TIMELINE_2, new Seal(Seal.Reason.TAKE_OVER, self, MILLIS));
+        archive.seal(TIMELINE_2, new Seal(Seal.Reason.TAKE_OVER, self, START_MILLIS));
 
-        assertRejected(promoter, TAKE_OVER, "wait until", "the primary is fenced");
+        assertRejected(promoter, TAKE_OVER_REQUEST, "wait until", "the primary is fenced");
     }
 
     @Test
-    void replayThatCannotStartAgainIsALoss() throws Exception {
+    void takeOverReportsDataLossIfReplayCannotRestartAfterABackupReset() throws Exception {
         Promoter promoter = standby(Optional.empty());
         resetBackup();
         store.setFaults((operation, key) -> key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
@@ -519,7 +520,7 @@ final class PromoterTest {
         replay();
         replay();
 
-        Promotion promotion = takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, "injected fault");
+        Promotion promotion = takeOverAcceptingLoss(promoter, PromotionLoss.NEWER_ENTRIES, "injected fault");
 
         assertThat(promotion.getEndIndex()).isEqualTo(2);
     }
@@ -527,20 +528,20 @@ final class PromoterTest {
     @Test
     void takeOverIsRejectedWhileThePrimaryIsBetweenTwoTimelines() throws Exception {
         Promoter promoter = standby(Optional.empty());
-        archive.seal(TIMELINE_1, RESET);
+        archive.seal(TIMELINE_1, RESET_SEAL);
 
-        assertThatThrownBy(() -> promoter.promote(TAKE_OVER, OPERATOR))
+        assertThatThrownBy(() -> promoter.promote(TAKE_OVER_REQUEST, OPERATOR))
                 .isInstanceOf(PromotionRejectedException.class)
                 .hasMessageContainingAll("cannot be fenced", "--copy");
     }
 
     @Test
-    void missingUsersRejectATakeOverBeforeTheSeal() throws Exception {
+    void takeOverWithMissingUsersIsRejectedBeforeTheBackupIsSealed() throws Exception {
         commitUsers(1);
         String users = keyContaining("/users/");
         store.delete(users);
 
-        takeOverWith(standby(Optional.empty()), PromotionLoss.NEWER_USERS, users);
+        takeOverAcceptingLoss(standby(Optional.empty()), PromotionLoss.NEWER_USERS, users);
     }
 
     @Test
@@ -549,7 +550,9 @@ final class PromoterTest {
         append();
         store.delete(keyContaining("/users/"));
 
-        assertThat(standby(Optional.empty()).promote(TAKE_OVER, OPERATOR).getWarning())
+        assertThat(standby(Optional.empty())
+                        .promote(TAKE_OVER_REQUEST, OPERATOR)
+                        .getWarning())
                 .isEmpty();
     }
 
@@ -557,38 +560,42 @@ final class PromoterTest {
     void plannedTakeOverRequiresTheMatchingActiveHandOverMark() throws Exception {
         Promoter promoter = standby(Optional.empty());
         assertRejected(
-                promoter, takeOverWithMark(TIMELINE_2, 2), "hand-over-mark", "Copy the mark", "set restore.from");
-        assertRejected(promoter, takeOverWithMark(TIMELINE_1, 2), "does not have the mark", "mistyped");
+                promoter,
+                requestWithHandOverMark(TIMELINE_2, 2),
+                "hand-over-mark",
+                "Copy the mark",
+                "set restore.from");
+        assertRejected(promoter, requestWithHandOverMark(TIMELINE_1, 2), "does not have the mark", "mistyped");
         PromoteStandbyRequest request = handOver();
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
-        assertRejected(promoter, acceptingLoss(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
+        assertRejected(promoter, withAcceptedLoss(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
         store.setFaults(FaultPolicy.NONE);
         assertRejected(promoter, request.toBuilder().setTakeOver(false).build(), "needs --take-over");
 
         assertThat(promoter.promote(request, OPERATOR).getEndIndex()).isEqualTo(3);
-        assertThatThrownBy(() -> promoter.promote(takeOverWithMark(TIMELINE_1, 4), OPERATOR))
+        assertThatThrownBy(() -> promoter.promote(requestWithHandOverMark(TIMELINE_1, 4), OPERATOR))
                 .hasMessageContaining("already promoted without");
     }
 
     @Test
     void restoreTimeBeforeTheHandOverMarkIsRejectedWithRemedies() throws Exception {
-        appendAt(MILLIS + 2_000);
+        appendAt(START_MILLIS + 2_000);
         PromoteStandbyRequest request = handOver();
-        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 1_000));
+        restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 1_000));
 
         assertRejected(standby(Optional.empty()), request, "remove restore.to", "omit --expect-mark");
     }
 
     @Test
-    void handOverThatIsCancelledDuringTheChecksIsNotSealed() throws Exception {
+    void handOverCancelledDuringPromotionChecksLeavesTheBackupUnsealed() throws Exception {
         Promoter promoter = standby(Optional.empty());
         PromoteStandbyRequest request = handOver();
-        beforeTheSeal(() -> archive.withdrawHandOverMark(TIMELINE_1, MILLIS));
+        runBeforeTimelineSeal(() -> archive.withdrawHandOverMark(TIMELINE_1, START_MILLIS));
 
         assertThatThrownBy(() -> promoter.promote(request, OPERATOR))
                 .hasMessageContaining("cancelled")
                 .hasMessageNotContaining("is fenced");
-        assertThat(primary.refresh().seal()).isEmpty();
+        assertThat(primaryJournal.refresh().seal()).isEmpty();
     }
 
     @Test
@@ -596,7 +603,7 @@ final class PromoterTest {
         commitUsers(1);
         secret = ClusterSecret.of("another secret for this test".getBytes(StandardCharsets.UTF_8));
 
-        takeOverWith(standby(Optional.empty()), PromotionLoss.USER_SECRETS, "no user can log in");
+        takeOverAcceptingLoss(standby(Optional.empty()), PromotionLoss.USER_SECRETS, "no user can log in");
     }
 
     @Test
@@ -605,7 +612,7 @@ final class PromoterTest {
 
         List<String> changes = new ArrayList<>();
         for (ByteString command :
-                standby(Optional.empty()).promote(COPY, OPERATOR).getCommandsList()) {
+                standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR).getCommandsList()) {
             if (command.toStringUtf8().contains("keep newer users")) {
                 ChangeNote event = ChangeNote.parseFrom(
                         RecordAuditEvent.decode(command.asReadOnlyByteBuffer()).content());
@@ -624,53 +631,57 @@ final class PromoterTest {
     @Test
     void promotionRequiresDiskSpaceAndStoreAccessOnEveryReplica() throws Exception {
         ReplicaFacts.Builder third = healthyReplica().setStoreProblem("read-only");
-        Promoter promoter = standbyWith(healthyReplica(), third);
+        Promoter promoter = standbyWithPeers(healthyReplica(), third);
         long logBytes = replayer().logSize().bytes();
         capacityBytes = logBytes * 100 / 76;
-        assertRejected(promoter, TAKE_OVER, "replica 1 needs 1MiB more free disk space", "replica 3: read-only");
+        assertRejected(
+                promoter, TAKE_OVER_REQUEST, "replica 1 needs 1MiB more free disk space", "replica 3: read-only");
 
         capacityBytes = logBytes * 100 / 74;
         third.clearStoreProblem().setCapacityBytes(logBytes).setCapacityFixed(true);
 
-        assertRejected(promoter, acceptingLoss(COPY, PromotionLoss.NEWER_ENTRIES), "free-space");
-        takeOverWith(promoter, PromotionLoss.OLDEST_MESSAGES, "ones: replica 3 needs a raft.maxBytes");
+        assertRejected(promoter, withAcceptedLoss(COPY_REQUEST, PromotionLoss.NEWER_ENTRIES), "free-space");
+        takeOverAcceptingLoss(promoter, PromotionLoss.OLDEST_MESSAGES, "ones: replica 3 needs a raft.maxBytes");
     }
 
     @Test
     void standbyLogMaySlightlyExceedTheSizeThresholdIfThePrimaryTrims() throws Exception {
-        appendCommand(new TrimLog(MILLIS, 1));
+        appendCommand(new TrimLog(START_MILLIS, 1));
         Promoter promoter = standby(Optional.empty());
         capacityBytes = replayer().logSize().bytes() * 100 / 85;
-        assertRejected(promoter, TAKE_OVER, "free-space");
+        assertRejected(promoter, TAKE_OVER_REQUEST, "free-space");
 
         capacityBytes = replayer().logSize().bytes() * 100 / 76;
 
-        assertThat(PromotionReports.operatorNotices(promoter.check(TAKE_OVER)))
+        assertThat(PromotionReports.operatorNotices(promoter.check(TAKE_OVER_REQUEST)))
                 .anyMatch(text -> text.contains("oldest-messages"));
-        assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(3);
     }
 
     @Test
-    void timeBetweenTwoTimelinesIsRejectedIfTheLaterOneLacksEntries() throws Exception {
+    void restoreTimeBetweenTwoTimelinesIsRejectedIfTheLaterOneLacksEntries() throws Exception {
         restoreBetweenTimelinesThatForkAt(2);
 
-        assertRejected(standby(Optional.empty()), COPY, "restorable time is " + Instant.ofEpochMilli(MILLIS + 1_000));
+        assertRejected(
+                standby(Optional.empty()),
+                COPY_REQUEST,
+                "restorable time is " + Instant.ofEpochMilli(START_MILLIS + 1_000));
     }
 
     @Test
     void timeDuringAFailoverIsRestorable() throws Exception {
         restoreBetweenTimelinesThatForkAt(3);
 
-        assertThat(standby(Optional.empty()).promote(COPY, OPERATOR).getEndIndex())
+        assertThat(standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR).getEndIndex())
                 .isEqualTo(3);
     }
 
     private void restoreBetweenTimelinesThatForkAt(long forkIndex) throws IOException {
-        appendAt(MILLIS + 1_000);
-        archive.seal(TIMELINE_1, RESET);
-        primary = archive.forkTimeline(TIMELINE_2, PRIMARY, TIMELINE_1, forkIndex, MILLIS + 3_000);
-        appendAt(MILLIS + 3_000);
-        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 2_000));
+        appendAt(START_MILLIS + 1_000);
+        archive.seal(TIMELINE_1, RESET_SEAL);
+        primaryJournal = archive.forkTimeline(TIMELINE_2, PRIMARY, TIMELINE_1, forkIndex, START_MILLIS + 3_000);
+        appendAt(START_MILLIS + 3_000);
+        restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 2_000));
     }
 
     @Test
@@ -679,56 +690,57 @@ final class PromoterTest {
         store.setFaults(
                 (operation, key) -> operation == InMemoryStore.Operation.CREATE ? Fault.DROP_REQUEST : Fault.NONE);
 
-        assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", "must write to restore.from");
+        assertRejected(standby(Optional.empty()), TAKE_OVER_REQUEST, "store-owner", "must write to restore.from");
     }
 
     @Test
     void promotionEntriesAndSealUseTheMajorityClockTime() throws Exception {
         nowMillis += HOUR;
 
-        Promotion promotion = standbyWith(healthyReplica(), healthyReplica()).promote(TAKE_OVER, OPERATOR);
+        Promotion promotion =
+                standbyWithPeers(healthyReplica(), healthyReplica()).promote(TAKE_OVER_REQUEST, OPERATOR);
 
         assertThat(promotion.getCommandsList())
                 .map(command -> Command.timestampMillisOf(command.asReadOnlyByteBuffer()))
-                .containsOnly(MILLIS);
-        assertThat(primary.refresh().seal().orElseThrow().timeMillis()).isEqualTo(MILLIS);
+                .containsOnly(START_MILLIS);
+        assertThat(primaryJournal.refresh().seal().orElseThrow().timeMillis()).isEqualTo(START_MILLIS);
     }
 
     @Test
     void clocksMustAgreeWithEachOtherAndWithTheBackup() throws Exception {
-        ReplicaFacts.Builder second = healthyReplica().setClockMillis(MILLIS - HOUR);
-        Promoter promoter = standbyWith(second);
-        assertRejected(promoter, COPY, "no majority of the clocks");
+        ReplicaFacts.Builder second = healthyReplica().setClockMillis(START_MILLIS - HOUR);
+        Promoter promoter = standbyWithPeers(second);
+        assertRejected(promoter, COPY_REQUEST, "no majority of the clocks");
 
         nowMillis -= HOUR;
 
-        takeOverWith(promoter, PromotionLoss.RESTORE_TIMES, "the time of the last restored entry");
+        takeOverAcceptingLoss(promoter, PromotionLoss.RESTORE_TIMES, "the time of the last restored entry");
     }
 
     @Test
-    void restoreIntoAPeriodOfClampedTimestampsIsRejected() throws Exception {
-        appendAt(MILLIS + HOUR);
-        appendAt(MILLIS + 1_000);
-        restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 2_000));
+    void restoreTimeAffectedByAClockJumpIsRejected() throws Exception {
+        appendAt(START_MILLIS + HOUR);
+        appendAt(START_MILLIS + 1_000);
+        restoreTime = Optional.of(Instant.ofEpochMilli(START_MILLIS + 2_000));
 
         assertRejected(
                 standby(Optional.empty()),
-                COPY,
+                COPY_REQUEST,
                 "wrong clock",
-                Instant.ofEpochMilli(MILLIS + HOUR).toString());
+                Instant.ofEpochMilli(START_MILLIS + HOUR).toString());
     }
 
     @Test
-    void clampedPeriodIsFoundLongAfterTheClockWentAhead() throws Exception {
+    void restoreTimeAffectedByAClockJumpIsDetectedHoursLater() throws Exception {
         // The clock is an hour ahead from minute 10 to minute 200.
         for (long minute = 1; minute < 400; minute++) {
-            appendAt(MILLIS + minute * 60_000 + (minute >= 10 && minute < 200 ? HOUR : 0));
+            appendAt(START_MILLIS + minute * 60_000 + (minute >= 10 && minute < 200 ? HOUR : 0));
         }
         Timeline timeline = archive.timeline(TIMELINE_1).orElseThrow();
 
         List<Integer> rejected = new ArrayList<>();
         for (int minute : List.of(5, 9, 200, 230, 258, 259, 300)) {
-            long time = MILLIS + minute * 60_000L;
+            long time = START_MILLIS + minute * 60_000L;
             ClampedPeriod.containing(
                             timeline, time, timeline.planRestoreAt(time).end(), 5_000)
                     .ifPresent(period -> rejected.add(minute));
@@ -741,41 +753,45 @@ final class PromoterTest {
     void takeOverIsRejectedIfAnotherClusterWritesToItsBackupUrl() throws Exception {
         backupStore = new InMemoryStore();
         new Archive(backupStore, ArchiveKeys.NONE, "g1")
-                .openWriter(TIMELINE_2, new TimelineOwner(TIMELINE_2, 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
+                .openWriter(
+                        TIMELINE_2,
+                        new TimelineOwner(TIMELINE_2, 0),
+                        new LogPosition(0, 0, START_MILLIS, 0),
+                        START_MILLIS);
 
-        assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", TIMELINE_2.toString());
+        assertRejected(standby(Optional.empty()), TAKE_OVER_REQUEST, "store-owner", TIMELINE_2.toString());
     }
 
     @Test
     void failureAfterTheSealSaysThatThePrimaryIsFencedAndCanBeResumed() throws Exception {
         Promoter promoter = standby(Optional.empty());
-        beforeTheSeal(() -> {
+        runBeforeTimelineSeal(() -> {
             append();
             capacityBytes = 1;
         });
 
-        assertThatThrownBy(() -> promoter.promote(TAKE_OVER, OPERATOR))
+        assertThatThrownBy(() -> promoter.promote(TAKE_OVER_REQUEST, OPERATOR))
                 .hasMessageContainingAll("free-space", "the primary is fenced");
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        assertRejected(promoter, TAKE_OVER, "injected fault", "the primary is fenced");
+        assertRejected(promoter, TAKE_OVER_REQUEST, "injected fault", "the primary is fenced");
         store.setFaults(FaultPolicy.NONE);
         capacityBytes = 1 << 30;
 
-        assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
+        assertThat(promoter.promote(TAKE_OVER_REQUEST, OPERATOR).getEndIndex()).isEqualTo(3);
     }
 
     @Test
     void copyModePromotionToleratesAnUnreachableStoreButNotMissingEntries() throws Exception {
         Promoter promoter = standby(Optional.empty());
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        PromotionReport report = promoter.check(COPY);
-        assertThat(PromotionReports.failures(report)).isEmpty();
+        PromotionReport report = promoter.check(COPY_REQUEST);
+        assertThat(PromotionReports.describeFailures(report)).isEmpty();
         assertThat(PromotionReports.operatorNotices(report).get(0)).contains("may lack newer entries");
 
         append();
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        assertRejected(promoter, COPY, "--accept-loss newer-entries", "entry 3");
+        assertRejected(promoter, COPY_REQUEST, "--accept-loss newer-entries", "entry 3");
     }
 
     @Test
@@ -791,47 +807,47 @@ final class PromoterTest {
                 .as("an upload, dated by another clock")
                 .isEmpty();
 
-        archive.seal(TIMELINE_1, RESET);
+        archive.seal(TIMELINE_1, RESET_SEAL);
         replay();
         assertThat(replayer().progress().problem()).contains("is sealed");
     }
 
     @Test
     void takeOverOfAnExplicitTimelineReportsAnotherUnreadableTimeline() throws Exception {
-        openWriter(TIMELINE_2, MILLIS - 1);
+        openWriter(TIMELINE_2, START_MILLIS - 1);
         String record = keyContaining(TIMELINE_2 + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        takeOverWith(standby(Optional.of(TIMELINE_1)), PromotionLoss.NEWER_ENTRIES, record);
+        takeOverAcceptingLoss(standby(Optional.of(TIMELINE_1)), PromotionLoss.NEWER_ENTRIES, record);
     }
 
     @Test
     void unreadableTimelineStopsAStandbyAndReportsRemedies() throws Exception {
-        openWriter(TIMELINE_2, MILLIS - 1);
+        openWriter(TIMELINE_2, START_MILLIS - 1);
         String record = keyContaining(TIMELINE_2 + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR))
                 .hasMessageContainingAll(record, "restore.timeline", "out of the store");
     }
 
     @Test
     void takeOverReportsDataLossIfTheStandbyFollowsAnOlderTimeline() throws Exception {
         Promoter promoter = standby(Optional.of(TIMELINE_1));
-        archive.seal(TIMELINE_1, RESET);
-        openWriter(TIMELINE_2, MILLIS + 1);
+        archive.seal(TIMELINE_1, RESET_SEAL);
+        openWriter(TIMELINE_2, START_MILLIS + 1);
 
-        takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, TIMELINE_2.toString());
+        takeOverAcceptingLoss(promoter, PromotionLoss.NEWER_ENTRIES, TIMELINE_2.toString());
     }
 
     @Test
     void takeOverReportsDataLossIfNoCheckpointCoversABackupGap() throws Exception {
         Promoter promoter = standby(Optional.empty());
         append();
-        primary.commitGap(new LogPosition(10, 1, MILLIS, 0), MILLIS);
+        primaryJournal.commitGap(new LogPosition(10, 1, START_MILLIS, 0), START_MILLIS);
         append();
 
-        Promotion promotion = takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, "entry 11");
+        Promotion promotion = takeOverAcceptingLoss(promoter, PromotionLoss.NEWER_ENTRIES, "entry 11");
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
     }
@@ -844,11 +860,11 @@ final class PromoterTest {
         append();
         // A failed request makes the replay start a new pass, whose end is the current end of the backup.
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
-        var unused = replayer().step();
+        var unused = replayer().replayStep();
         store.setFaults(FaultPolicy.NONE);
 
         List<Integer> percents = new ArrayList<>();
-        while (replayer().step().isZero()) {
+        while (replayer().replayStep().isZero()) {
             percents.add(replayer().progress().percent());
         }
 
@@ -860,7 +876,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         append();
 
-        Promotion promotion = promoter.promote(TAKE_OVER, OPERATOR);
+        Promotion promotion = promoter.promote(TAKE_OVER_REQUEST, OPERATOR);
 
         assertThat(promotion.getEndIndex()).isEqualTo(3);
         assertThat(promotion.getWarning()).isEmpty();
@@ -868,10 +884,10 @@ final class PromoterTest {
 
     @Test
     void restoreNamesTheEarlierTimelineWhileTheCurrentOneHasNoCheckpoint() throws Exception {
-        archive.seal(TIMELINE_1, RESET);
-        openWriter(TIMELINE_2, MILLIS + 1);
+        archive.seal(TIMELINE_1, RESET_SEAL);
+        openWriter(TIMELINE_2, START_MILLIS + 1);
 
-        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
+        assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY_REQUEST, OPERATOR))
                 .hasMessageContainingAll("no checkpoint", "restore.timeline", TIMELINE_1.toString());
     }
 }

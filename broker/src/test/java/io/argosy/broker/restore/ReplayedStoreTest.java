@@ -46,7 +46,7 @@ final class ReplayedStoreTest {
     private static final String CHECKPOINT = "downloaded";
 
     /** A checkpoint in the data directory of an empty replica, and the last entry that it does not need. */
-    private record Start(ReplayedStore.Location location, long trimIndex) {}
+    private record ReplayStart(ReplayedStore.Location location, long trimIndex) {}
 
     @TempDir
     private Path directory;
@@ -60,29 +60,29 @@ final class ReplayedStoreTest {
             primary.commit(new RaiseFeatureLevel(primary.nowMillis.get(), Feature.LEVEL_SUPPORTED));
             primary.commit(new CreateTopic(primary.nowMillis.get(), "invoices", 1, Duration.ofDays(3)));
             publish(primary, "read", "saved first");
-            Start withoutSaved = checkpoint(primary, "early");
+            ReplayStart withoutSaved = checkpoint(primary, "early");
             TrimFixture.saveAndTrimAll(primary);
             publish(primary, "saved later");
-            Start withSaved = checkpoint(primary, "late");
+            ReplayStart withSaved = checkpoint(primary, "late");
             TrimFixture.saveAndTrimAll(primary);
-            SavedMessageTable saved = primary.state.saved();
+            SavedMessageTable saved = primary.state.savedMessages();
             primary.commit(new ReleaseSavedMessages(
                     primary.nowMillis.get(),
-                    List.of(saved.releaseBelow(saved.find(TOPIC_ID, 0).orElseThrow(), 1)
+                    List.of(saved.planReleaseBelow(saved.find(TOPIC_ID, 0).orElseThrow(), 1)
                             .orElseThrow())));
             publish(primary, "in the log");
             assertThat(savedRows(primary.state)).hasSize(2);
 
-            for (Start start : List.of(withoutSaved, withSaved)) {
+            for (ReplayStart start : List.of(withoutSaved, withSaved)) {
                 replay(start, log);
                 try (ReplayedStore restarted = ReplayedStore.open(start.location)) {
                     restarted.applyLogUpTo(restarted.lastIndex());
 
                     ReplicatedState restored = restarted.state();
                     assertThat(savedRows(restored)).isEqualTo(savedRows(primary.state));
-                    assertThat(restored.saved().queues()).isEqualTo(saved.queues());
+                    assertThat(restored.savedMessages().queues()).isEqualTo(saved.queues());
                     assertThat(restored.queues().minOffset(TOPIC_ID, 0)).isEqualTo(1);
-                    assertThat(restored.queues().firstInLog(TOPIC_ID, 0)).isEqualTo(3);
+                    assertThat(restored.queues().firstOffsetInLog(TOPIC_ID, 0)).isEqualTo(3);
                     assertThat(restored.queues().maxOffset(TOPIC_ID, 0)).isEqualTo(4);
                 }
             }
@@ -100,10 +100,10 @@ final class ReplayedStoreTest {
     }
 
     private static List<SavedRow> savedRows(ReplicatedState state) {
-        return state.saved().read(TOPIC_ID, 0, 1, Long.MAX_VALUE, Long.MAX_VALUE);
+        return state.savedMessages().read(TOPIC_ID, 0, 1, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    private Start checkpoint(LeaderFixture primary, String name) throws IOException {
+    private ReplayStart checkpoint(LeaderFixture primary, String name) throws IOException {
         InetSocketAddress unusedAddress = InetSocketAddress.createUnresolved("localhost", 1);
         RaftConfig raft = new RaftConfig(
                 "g1",
@@ -116,11 +116,11 @@ final class ReplayedStoreTest {
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
         var location = new ReplayedStore.Location(new FileSystemDisk(), raft, STATE_BYTES);
         primary.machine.snapshot(location.resolve(CHECKPOINT));
-        return new Start(location, primary.queues.trimIndex());
+        return new ReplayStart(location, primary.queues.trimIndex());
     }
 
     /** Replays the entries in one batch, and closes the store without flushing its state. */
-    private static void replay(Start start, List<LogEntry> log) throws IOException {
+    private static void replay(ReplayStart start, List<LogEntry> log) throws IOException {
         Membership membership = new Membership(new UUID(1, 1), List.of(new RaftMember(SELF, new UUID(2, 2))));
         LogPosition base = new LogPosition(start.trimIndex, start.trimIndex == 0 ? 0 : 1, 0, 0);
         try (ReplayedStore store = ReplayedStore.create(start.location, membership, base, Optional.of(CHECKPOINT))) {

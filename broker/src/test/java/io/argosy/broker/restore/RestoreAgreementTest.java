@@ -85,7 +85,7 @@ final class RestoreAgreementTest {
     }
 
     /** Lets a replica accept a promotion whose ID is that of the replica. */
-    private void promoteAt(int id, boolean takeOver, long endIndex) throws IOException {
+    private void promoteAtReplica(int id, boolean takeOver, long endIndex) throws IOException {
         agreements
                 .get(id - 1)
                 .accept(Promotion.newBuilder()
@@ -95,7 +95,7 @@ final class RestoreAgreementTest {
                         .build());
     }
 
-    private List<Long> decisions() {
+    private List<Long> decidedPromotionIds() {
         return files.stream()
                 .map(RestoreFile::record)
                 .filter(RestoreRecord::getDecided)
@@ -140,37 +140,37 @@ final class RestoreAgreementTest {
 
     @Test
     void withoutAMajorityTheTakeOverWithTheMostEntriesIsDecided() throws IOException {
-        promoteAt(1, false, 12);
-        promoteAt(2, true, 11);
-        promoteAt(3, true, 10);
+        promoteAtReplica(1, false, 12);
+        promoteAtReplica(2, true, 11);
+        promoteAtReplica(3, true, 10);
 
         poll(1, 2, 3);
 
-        assertThat(decisions()).containsExactly(2L, 2L, 2L);
+        assertThat(decidedPromotionIds()).containsExactly(2L, 2L, 2L);
     }
 
     @Test
     void nothingIsDecidedWhileAnUnreachableReplicaMayCompleteAMajority() throws IOException {
-        promoteAt(1, true, 10);
-        promoteAt(2, true, 11);
+        promoteAtReplica(1, true, 10);
+        promoteAtReplica(2, true, 11);
 
         poll(1, 2);
-        List<Long> early = decisions();
+        List<Long> early = decidedPromotionIds();
         poll(3, 2, 1);
 
         assertThat(early).isEmpty();
-        assertThat(decisions()).containsExactly(1L, 1L, 1L);
+        assertThat(decidedPromotionIds()).containsExactly(1L, 1L, 1L);
     }
 
     @Test
     void replicaInTheMinorityDoesNotOverruleAMajorityThatHasNotDecidedYet() throws IOException {
-        promoteAt(1, true, 11);
-        promoteAt(2, false, 10);
+        promoteAtReplica(1, true, 11);
+        promoteAtReplica(2, false, 10);
         agreements.get(2).accept(files.get(1).record().getPromotion());
 
         poll(1, 2, 3);
         poll(1, 2, 3);
 
-        assertThat(decisions()).containsExactly(2L, 2L, 2L);
+        assertThat(decidedPromotionIds()).containsExactly(2L, 2L, 2L);
     }
 }

@@ -12,7 +12,7 @@ import io.argosy.archive.JournalWriter;
 import io.argosy.archive.LogPosition;
 import io.argosy.archive.ObjectStore;
 import io.argosy.archive.TimelineOwner;
-import io.argosy.broker.restore.BackupReplayer.Replayed;
+import io.argosy.broker.restore.BackupReplayer.ReplayResult;
 import io.argosy.broker.state.ReplicatedState;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.CreateTopic;
@@ -61,10 +61,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class SalvageTest {
 
-    private static final long MILLIS = 1_700_000_000_000L;
+    private static final long START_MILLIS = 1_700_000_000_000L;
     private static final long STATE_BYTES = 32 << 20;
     private static final long SEED = Long.getLong("argosy.firstSeed", 1);
-    private static final Pattern CHUNK = Pattern.compile("/log/(\\d+)-");
+    private static final Pattern CHUNK_KEY_PATTERN = Pattern.compile("/log/(\\d+)-");
 
     @TempDir
     private Path directory;
@@ -78,10 +78,13 @@ final class SalvageTest {
     @BeforeEach
     void writeBackup() throws IOException {
         JournalWriter writer = archive.openWriter(
-                new UUID(1, 1), new TimelineOwner(new UUID(2, 1), 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
+                new UUID(1, 1),
+                new TimelineOwner(new UUID(2, 1), 0),
+                new LogPosition(0, 0, START_MILLIS, 0),
+                START_MILLIS);
         try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("primary"), STATE_BYTES)) {
             ReplicatedState state = ReplicatedState.of(rocks);
-            ChunkBuilder chunk = new ChunkBuilder(writer.head().last());
+            ChunkBuilder chunk = new ChunkBuilder(writer.head().lastPosition());
             for (int index = 1; index <= 16; index++) {
                 LogEntry entry = LogEntry.of(
                         index, 1 + index / 7, EntryType.COMMAND, command(index).encode());
@@ -89,13 +92,18 @@ final class SalvageTest {
                 state.machine().apply(List.of(entry));
                 state.topics().topic("orders").ifPresent(topic -> topicId = topic.topicId());
                 chunk.add(new ArchivedEntry(
-                        index, entry.term(), entry.type().code(), MILLIS + index, entry.payloadCrc(), entry.payload()));
+                        index,
+                        entry.term(),
+                        entry.type().code(),
+                        START_MILLIS + index,
+                        entry.payloadCrc(),
+                        entry.payload()));
                 if (index % 6 == 0) {
                     rocks.snapshot(directory.resolve("snapshot" + index));
                 }
                 if (index % 4 == 0) {
-                    writer.commitChunks(List.of(writer.upload(chunk, 1)), MILLIS);
-                    chunk = new ChunkBuilder(chunk.last());
+                    writer.commitChunks(List.of(writer.upload(chunk, 1)), START_MILLIS);
+                    chunk = new ChunkBuilder(chunk.lastPosition());
                 }
                 if (index == 8 || index == 12) {
                     checkpoint(writer, index / 6 * 6);
@@ -106,10 +114,10 @@ final class SalvageTest {
 
     private Command command(int index) {
         return switch (index) {
-            case 1 -> new RecordAuditEvent(MILLIS, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0));
-            case 2 -> new CreateTopic(MILLIS, "orders", 1, Duration.ofDays(1));
+            case 1 -> new RecordAuditEvent(START_MILLIS, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0));
+            case 2 -> new CreateTopic(START_MILLIS, "orders", 1, Duration.ofDays(1));
             default ->
-                new PublishBatch.Builder(topicId, 0, MILLIS + index, PublishBatch.ClientHash.NONE, 1, 2)
+                new PublishBatch.Builder(topicId, 0, START_MILLIS + index, PublishBatch.ClientHash.NONE, 1, 2)
                         .add(ByteBuffer.wrap(new byte[] {0x22, 0}), 0, 2, index)
                         .build();
         };
@@ -118,12 +126,12 @@ final class SalvageTest {
     private void checkpoint(JournalWriter writer, int index) throws IOException {
         CheckpointUpload upload = writer.beginCheckpoint(index, 1, directory.resolve("snapshot" + index), 1, true);
         while (upload.uploadNext()) {
-            assertThat(upload.doneBytes()).isLessThanOrEqualTo(upload.totalBytes());
+            assertThat(upload.processedBytes()).isLessThanOrEqualTo(upload.totalBytes());
         }
-        writer.commitCheckpoint(upload, MILLIS);
+        writer.commitCheckpoint(upload, START_MILLIS);
     }
 
-    private RaftConfig raft(String replica) {
+    private RaftConfig raftConfig(String replica) {
         InetSocketAddress unused = InetSocketAddress.createUnresolved("localhost", 1);
         return new RaftConfig(
                 "g1",
@@ -149,7 +157,7 @@ final class SalvageTest {
     }
 
     private BackupReplayer start(String replica, boolean salvage, Optional<Instant> to) throws IOException {
-        RaftConfig raft = raft(replica);
+        RaftConfig raft = raftConfig(replica);
         RestoreFile file = RestoreFile.open(disk, raft.dataDir());
         new RestoreAgreement(raft, file, UUID::randomUUID).update(List.of());
         return new BackupReplayer(
@@ -167,38 +175,38 @@ final class SalvageTest {
                         new NoPeers(),
                         Runnable::run,
                         () -> {},
-                        () -> Instant.ofEpochMilli(MILLIS),
+                        () -> Instant.ofEpochMilli(START_MILLIS),
                         () -> 0,
                         new SplittableRandom(1)),
                 file);
     }
 
-    private Replayed replay(String replica, boolean salvage) throws IOException {
+    private ReplayResult replay(String replica, boolean salvage) throws IOException {
         return replay(replica, salvage, Optional.empty());
     }
 
-    private Replayed replay(String replica, boolean salvage, Optional<Instant> to) throws IOException {
+    private ReplayResult replay(String replica, boolean salvage, Optional<Instant> to) throws IOException {
         try (BackupReplayer replayer = start(replica, salvage, to)) {
-            for (int steps = 0; replayer.step().isZero(); steps++) {
+            for (int steps = 0; replayer.replayStep().isZero(); steps++) {
                 assertThat(steps).isLessThan(20);
             }
             return replayer.catchUp();
         }
     }
 
-    private List<LogEntry> log(String replica) throws IOException {
-        RaftConfig raft = raft(replica);
+    private List<LogEntry> logEntriesOf(String replica) throws IOException {
+        RaftConfig raft = raftConfig(replica);
         try (DiskReplicaStore stored = DiskReplicaStore.open(disk, raft.dataDir(), raft.storage(), UUID::randomUUID)) {
             RaftLog log = stored.log();
             return log.read(log.firstIndex(), 1 << 20);
         }
     }
 
-    private List<String> keys(String part) {
+    private List<String> keysContaining(String part) {
         return store.keys().stream().filter(key -> key.contains(part)).toList();
     }
 
-    private byte[] remove(String key) throws IOException {
+    private byte[] removeObject(String key) throws IOException {
         byte[] bytes = store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
         store.delete(key);
         return bytes;
@@ -206,7 +214,7 @@ final class SalvageTest {
 
     @Test
     void corruptChunkLosesOnlyTheReportedMessages() throws IOException {
-        corruptEachObject(keys("/log/"), new Random(SEED));
+        corruptEachObject(keysContaining("/log/"), new Random(SEED));
     }
 
     @Test
@@ -220,7 +228,7 @@ final class SalvageTest {
 
     private void corruptEachObject(List<String> keys, Random random) throws IOException {
         for (String key : keys) {
-            byte[] intact = remove(key);
+            byte[] intact = removeObject(key);
             int kind = random.nextInt(3);
             int position = random.nextInt(intact.length);
             byte[] altered = intact.clone();
@@ -228,31 +236,31 @@ final class SalvageTest {
             if (kind > 0) {
                 store.overwrite(key, kind == 1 ? altered : Arrays.copyOf(intact, position));
             }
-            Matcher chunk = CHUNK.matcher(key);
+            Matcher chunk = CHUNK_KEY_PATTERN.matcher(key);
             int first = chunk.find() ? Integer.parseInt(chunk.group(1)) : 17;
             String replica = "replica" + random.nextLong();
 
-            Replayed replayed = replay(replica, true);
+            ReplayResult replayed = replay(replica, true);
 
             String context = "seed " + SEED + ", " + key + ": " + replayed;
             int end = first == 13 ? 12 : 16;
             assertThat(replayed.progress().position().map(LogPosition::index))
                     .as(context)
                     .contains((long) end);
-            assertThat(replayed.lost().queues())
+            assertThat(replayed.salvageLoss().queueLossDescriptions())
                     .as(context)
                     .isEqualTo(
                             first > 12
                                     ? List.of()
                                     : List.of("topic orders queue 0: offsets " + Math.max(0, first - 3) + " to "
                                             + first));
-            List<LogEntry> log = log(replica);
+            List<LogEntry> log = logEntriesOf(replica);
             assertThat(log)
                     .as(context)
                     .hasSize(first > 12 ? end : end - 2)
                     .filteredOn(entry -> entry.index() > 1)
                     .allMatch(entry -> (entry.index() >= first && entry.index() < first + 4)
-                            ? MarkLost.matches(entry.payload())
+                            ? MarkLost.isEncodedIn(entry.payload())
                             : entry.payload()
                                     .equals(originalEntries
                                             .get((int) entry.index() - 1)
@@ -263,26 +271,27 @@ final class SalvageTest {
 
     @Test
     void normalRestoreSuggestsSalvageAndRevertsItAfterARepair() throws IOException {
-        String chunk = keys("/log/").get(1);
-        byte[] intact = remove(chunk);
+        String chunk = keysContaining("/log/").get(1);
+        byte[] intact = removeObject(chunk);
         assertThat(replay("a", false).progress().problem()).contains(chunk, "restore.salvage");
-        SalvageLoss lost = replay("a", true).lost();
-        assertThat(lost.queues()).hasSize(1);
-        assertThat(replay("a", true).lost()).as("after a restart").isEqualTo(lost);
+        SalvageLoss lost = replay("a", true).salvageLoss();
+        assertThat(lost.queueLossDescriptions()).hasSize(1);
+        assertThat(replay("a", true).salvageLoss()).as("after a restart").isEqualTo(lost);
 
         store.overwrite(chunk, intact);
 
-        assertThat(replay("a", false).lost()).isEqualTo(SalvageLoss.NONE);
-        assertThat(log("a")).hasSize(16);
+        assertThat(replay("a", false).salvageLoss()).isEqualTo(SalvageLoss.NONE);
+        assertThat(logEntriesOf("a")).hasSize(16);
     }
 
     @Test
     void replicaWhoseStateLacksALostEntryEndsWithTheSameLogAsANewOne() throws IOException {
-        replay("behind", false, Optional.of(Instant.ofEpochMilli(MILLIS + 7)));
-        remove(keys("/log/").get(2));
+        replay("behind", false, Optional.of(Instant.ofEpochMilli(START_MILLIS + 7)));
+        removeObject(keysContaining("/log/").get(2));
 
-        assertThat(replay("behind", true).lost()).isEqualTo(replay("new", true).lost());
-        assertThat(log("behind")).hasSize(14).zipSatisfy(log("new"), (one, other) -> {
+        assertThat(replay("behind", true).salvageLoss())
+                .isEqualTo(replay("new", true).salvageLoss());
+        assertThat(logEntriesOf("behind")).hasSize(14).zipSatisfy(logEntriesOf("new"), (one, other) -> {
             assertThat(one.term()).isEqualTo(other.term());
             assertThat(one.payload()).isEqualTo(other.payload());
         });
@@ -290,23 +299,23 @@ final class SalvageTest {
 
     @Test
     void replicaWithMoreDataBlocksThePromotionAndOneWithLessIsDiscarded() throws IOException {
-        Replayed intact = replay("intact", true);
-        remove(keys("/log/").get(1));
-        SalvageLoss lost = replay("damaged", true).lost();
+        ReplayResult intact = replay("intact", true);
+        removeObject(keysContaining("/log/").get(1));
+        SalvageLoss lost = replay("damaged", true).salvageLoss();
         var peer = SyncStandbyResponse.newBuilder()
                 .setInfo(RestoreInfo.newBuilder().setReplayedIndex(16).setChecksPromotion(true));
 
         assertThat(lost.conflictWith(peer.build(), 1, 16)).isPresent();
         peer.getRecordBuilder().addAllLost(lost.entries());
-        assertThat(intact.lost().conflictWith(peer.build(), 1, 16)).isEmpty();
+        assertThat(intact.salvageLoss().conflictWith(peer.build(), 1, 16)).isEmpty();
         try (BackupReplayer damaged = start("damaged", true, Optional.empty())) {
-            assertThat(damaged.stepTo(Promotion.newBuilder()
+            assertThat(damaged.stepTowardPromotionIndex(Promotion.newBuilder()
                             .setTimeline(intact.timeline())
                             .setEndIndex(16)
                             .setTerm(9)
                             .build()))
                     .isTrue();
         }
-        assertThat(log("damaged")).extracting(LogEntry::type).containsExactly(EntryType.CONFIG);
+        assertThat(logEntriesOf("damaged")).extracting(LogEntry::type).containsExactly(EntryType.CONFIG);
     }
 }

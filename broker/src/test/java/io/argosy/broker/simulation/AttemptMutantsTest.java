@@ -30,12 +30,12 @@ class AttemptMutantsTest {
      * One place of the sources with one rule broken.
      *
      * @param file below {@code io/argosy/broker}
-     * @param from the text to replace, which must occur exactly once
-     * @param test that must fail, Class.method
+     * @param originalCode the text to replace, which must occur exactly once
+     * @param detectingTest that must fail, Class.method
      */
-    record Mutant(String description, String file, String from, String to, String test) {
+    record Mutant(String description, String file, String originalCode, String mutatedCode, String detectingTest) {
         SourceChange change() {
-            return new SourceChange("io.argosy.broker.", file, from, to);
+            return new SourceChange("io.argosy.broker.", file, originalCode, mutatedCode);
         }
 
         @Override
@@ -61,19 +61,19 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message is dead-lettered although its lease has ended",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow())) {",
-                        "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow()) && topic.isEmpty()) {",
+                        "if (!groupTable.ackLeasedMessage(release.cause().movedMessage().orElseThrow())) {",
+                        "if (!groupTable.ackLeasedMessage(release.cause().movedMessage().orElseThrow()) && topic.isEmpty()) {",
                         "state.release.ConditionalEnqueueApplierTest.deadLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
                         "an atomic send stores its output although another consumer holds the input",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "if (!together.acked().stream().allMatch(progress::hasLease)) {",
+                        "if (!together.ackedMessages().stream().allMatch(groupTable::hasLease)) {",
                         "if (together == null) {",
                         "state.release.ConditionalEnqueueApplierTest.atomicSendStoresAllMessagesOrNone"),
                 new Mutant(
                         "the input of a stored atomic send is redelivered",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "together.acked().forEach(progress::ackLeased);",
+                        "together.ackedMessages().forEach(groupTable::ackLeasedMessage);",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.atomicSendStoresAllMessagesOrNone"),
                 new Mutant(
@@ -115,7 +115,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "dead letters become dead letters",
                         "leader/leases/LeaderSubscriptions.java",
-                        "return !ofDeadLetters && policies",
+                        "return !isDeadLetterTopic && policies",
                         "return policies",
                         "leader.consume.DeadLettersTest.deadLetterThatFailsStaysInTheDeadLetterQueue"),
                 new Mutant(
@@ -145,14 +145,14 @@ class AttemptMutantsTest {
                 new Mutant(
                         "message groups move to queues that are added",
                         "state/topic/TopicTable.java",
-                        "before.fifoQueues() == 0 ? before.queueCount()",
-                        "before.fifoQueues() == 0 ? 0",
-                        "leader.consume.MessageOrderTest.groupsStayInTheirQueuesWhenQueuesAreAdded"),
+                        "before.fifoQueueCount() == 0 ? before.queueCount()",
+                        "before.fifoQueueCount() == 0 ? 0",
+                        "leader.consume.MessageOrderTest.messageGroupsStayInTheirQueuesWhenQueuesAreAdded"),
                 new Mutant(
                         "a message survives the rollback of its transaction",
                         "leader/timer/TransactionResolver.java",
                         "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
-                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
+                        "commits.add(pendingReader.loadPayload(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
                         "leader.timer.DelayedMessagesTest.halfMessageIsVisibleOnlyAfterCommit"),
                 new Mutant(
                         "a delayed message is delivered early",
@@ -183,13 +183,13 @@ class AttemptMutantsTest {
                         "state/restore/RestoreApplier.java",
                         "entry.term() << 32",
                         "0",
-                        "state.restore.RestoreApplierTest.handlesOfAConsumerGroupThatWasCreatedAfterTheRestorePointAreInvalid"),
+                        "state.restore.RestoreApplierTest.receiptHandlesOfAGroupCreatedAfterTheRestorePointAreInvalid"),
                 new Mutant(
                         "tickets of the discarded history identify new messages after a restore",
                         "state/restore/RestoreApplier.java",
-                        "tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));",
+                        "tickets = tickets.withSkip(new TicketNumbering.Skip(lastRestoredIndex, command.pendingMessageTicketShift()));",
                         "",
-                        "state.restore.RestoreApplierTest.ticketsIssuedAfterARestorePointMatchNoMessage"),
+                        "state.restore.RestoreApplierTest.pendingMessageTicketsIssuedAfterTheRestorePointMatchNoMessage"),
                 new Mutant(
                         "retention deletes restored messages at once",
                         "state/restore/RestoreApplier.java",
@@ -215,22 +215,22 @@ class AttemptMutantsTest {
     @LongRun
     void mutantIsDetected(Mutant mutant, @TempDir Path directory) throws Exception {
         SourceChange change = mutant.change();
-        int dot = mutant.test.lastIndexOf('.');
-        String test = "io.argosy.broker." + mutant.test.substring(0, dot);
-        String method = mutant.test.substring(dot + 1);
+        int dot = mutant.detectingTest.lastIndexOf('.');
+        String test = "io.argosy.broker." + mutant.detectingTest.substring(0, dot);
+        String method = mutant.detectingTest.substring(dot + 1);
 
         if (baselineLoader.isEmpty()) {
             baselineLoader = Optional.of(change.loadUnchanged());
         }
-        assertThat(passes(baselineLoader.get(), test, method, directory.resolve("unchanged")))
+        assertThat(testPasses(baselineLoader.get(), test, method, directory.resolve("unchanged")))
                 .as("without the mutant")
                 .isTrue();
-        assertThat(passes(change.load(), test, method, directory.resolve("changed")))
+        assertThat(testPasses(change.load(), test, method, directory.resolve("changed")))
                 .isFalse();
     }
 
     /** @param directory for a test that takes one */
-    private static boolean passes(ClassLoader classes, String testClass, String method, Path directory)
+    private static boolean testPasses(ClassLoader classes, String testClass, String method, Path directory)
             throws Exception {
         Class<?> type = classes.loadClass(testClass);
         Constructor<?> constructor = type.getDeclaredConstructor();

@@ -23,7 +23,7 @@ class BrokerSeedsTest {
     @Tag("R59")
     void replicasReachEqualStateUnderFaults() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + (LongRun.ENABLED ? 30 : 8); seed++) {
-            assertThatSeed(seed, BrokerWorkload.inMemory());
+            assertSeedPasses(seed, BrokerWorkload.inMemory());
         }
     }
 
@@ -31,11 +31,11 @@ class BrokerSeedsTest {
     @Test
     void rocksDbMatchesTheInMemoryStoreUnderFaults() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + (LongRun.ENABLED ? 4 : 1); seed++) {
-            assertThatSeed(seed, BrokerWorkload.onRocksDb());
+            assertSeedPasses(seed, BrokerWorkload.onRocksDb());
         }
     }
 
-    private static void assertThatSeed(long seed, BrokerWorkload workload) {
+    private static void assertSeedPasses(long seed, BrokerWorkload workload) {
         RaftSimulation simulation = RaftSimulation.of(seed, workload);
         try (workload) {
             simulation.run();

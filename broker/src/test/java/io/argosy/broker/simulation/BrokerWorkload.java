@@ -72,10 +72,10 @@ import java.util.stream.Stream;
 final class BrokerWorkload implements Workload {
 
     private static final int TOPICS = 6;
-    private static final int MESSAGE_IDS = 300;
+    private static final int MESSAGE_ID_COUNT = 300;
 
     /** There are few purge deadlines, so that a random one often matches. 0 deletes permanently. */
-    private static final int PURGE_DEADLINES = 3;
+    private static final int PURGE_DEADLINE_COUNT = 3;
 
     /** The directory of the stores; empty if they are only in memory. */
     private final Optional<Path> directory;
@@ -100,7 +100,7 @@ final class BrokerWorkload implements Workload {
     }
 
     @Override
-    public SimulatedStateMachine machine(int position, Disk disk) {
+    public SimulatedStateMachine createStateMachine(int position, Disk disk) {
         Machine machine = directory.isEmpty()
                 ? new Machine(new InMemoryStateStore(disk), store -> ((InMemoryStateStore) store).crash())
                 : new Machine(
@@ -118,7 +118,7 @@ final class BrokerWorkload implements Workload {
 
     /** The operation number is the timestamp. It identifies the command, and decreases if commands are reordered. */
     @Override
-    public ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random) {
+    public ByteBuffer createCommand(long operation, int payloadBytesMax, SplittableRandom random) {
         int roll = random.nextInt(100);
         if (operation < 4 || roll < 6) {
             String name = "topic" + random.nextInt(TOPICS);
@@ -134,14 +134,14 @@ final class BrokerWorkload implements Workload {
                     Optional.of(TopicPermission.READ_WRITE),
                     OptionalInt.of(queues),
                     OptionalInt.empty(),
-                    changedMillis(operation));
+                    changeTimeMillis(operation));
             List<ExtendTopicToBrokerGroup.Subscriber> readers = List.of(
                     new ExtendTopicToBrokerGroup.Subscriber("g0", false, List.of()),
                     new ExtendTopicToBrokerGroup.Subscriber("g1", true, List.of()));
             return new ExtendTopicToBrokerGroup(operation, name, settings, readers).encode();
         }
         if (roll < 8) {
-            return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(PURGE_DEADLINES))
+            return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(PURGE_DEADLINE_COUNT))
                     .encode();
         }
         if (roll < 10) {
@@ -156,39 +156,44 @@ final class BrokerWorkload implements Workload {
             String name = "topic" + random.nextInt(TOPICS);
             TopicSettings settings = new TopicSettings(
                     Optional.of(random.nextBoolean() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST),
-                    maybe(Duration.ofSeconds(10 + random.nextInt(100)), random),
-                    maybe(random.nextBoolean() ? TopicType.FIFO : TopicType.NORMAL, random),
-                    maybe(TopicPermission.READ, random),
+                    randomlyPresent(Duration.ofSeconds(10 + random.nextInt(100)), random),
+                    randomlyPresent(random.nextBoolean() ? TopicType.FIFO : TopicType.NORMAL, random),
+                    randomlyPresent(TopicPermission.READ, random),
                     random.nextBoolean() ? OptionalInt.of(1 + random.nextInt(8)) : OptionalInt.empty(),
                     OptionalInt.empty(),
-                    changedMillis(operation));
-            return new ConfigureTopic(operation, name, settings.withGrace(oldRetention(operation)), operation % 3 == 0)
+                    changeTimeMillis(operation));
+            return new ConfigureTopic(
+                            operation,
+                            name,
+                            settings.withRetentionGracePeriod(oldRetention(operation)),
+                            operation % 3 == 0)
                     .encode();
         }
         if (roll == 12) {
             String group = "g" + random.nextInt(3);
             int number = random.nextInt(1000);
             return number % 2 == 0
-                    ? new DeleteConsumerGroup(operation, group, number, number % PURGE_DEADLINES).encode()
+                    ? new DeleteConsumerGroup(operation, group, number, number % PURGE_DEADLINE_COUNT).encode()
                     : new DeleteTopicProgress(operation, group, 1 + number % 3).encode();
         }
         if (roll == 13) {
             String group = "g" + random.nextInt(3);
-            ConsumerGroupSettings settings =
-                    settings(random).ifAllFail(randomAllFailPolicy(operation)).withChangeTime(changedMillis(operation));
+            ConsumerGroupSettings settings = settings(random)
+                    .ifAllFail(randomAllFailPolicy(operation))
+                    .withChangeTime(changeTimeMillis(operation));
             return new ConfigureConsumerGroup(operation, group, settings, operation % 3 == 0).encode();
         }
         if (roll == 14) {
             return ConsumerProgressWorkload.randomFilterCommand(operation, random);
         }
         if (roll < 25) {
-            return ConsumerProgressWorkload.command(operation, random);
+            return ConsumerProgressWorkload.randomCommand(operation, random);
         }
         if (roll < 32) {
             return releaseCommand(operation, random);
         }
         if (roll < 38) {
-            return pendingCommand(operation, random);
+            return pendingMessageCommand(operation, random);
         }
         if (roll < 43) {
             return atomicSend(operation, random);
@@ -204,7 +209,7 @@ final class BrokerWorkload implements Workload {
         }
         ClientHash client = random.nextInt(10) == 0 ? ClientHash.NONE : ClientHash.of("c" + random.nextInt(2));
         ByteString message = Message.newBuilder()
-                .setSystemProperties(propertiesWithId("id" + random.nextInt(MESSAGE_IDS))
+                .setSystemProperties(propertiesWithId("id" + random.nextInt(MESSAGE_ID_COUNT))
                         .setMessageGroup(random.nextBoolean() ? "" : "group" + random.nextInt(3)))
                 .setBody(ByteString.copyFrom(new byte[random.nextInt(payloadBytesMax)]))
                 .build()
@@ -219,14 +224,14 @@ final class BrokerWorkload implements Workload {
     private static ByteBuffer restoreOrPurgeCommand(long operation, SplittableRandom random) {
         List<UndoWindow.Action> steps = List.of(UndoWindow.Action.values());
         UndoWindow.Action step = steps.get(random.nextInt(steps.size()));
-        long untilMillis = 1L + random.nextInt(PURGE_DEADLINES - 1);
+        long untilMillis = 1L + random.nextInt(PURGE_DEADLINE_COUNT - 1);
         return random.nextInt(3) > 0
                 ? RestoreOrPurgeDeleted.ofTopic(
                                 operation,
                                 1 + random.nextInt(10),
                                 step,
                                 untilMillis,
-                                changedMillis(operation),
+                                changeTimeMillis(operation),
                                 "topic" + random.nextInt(TOPICS))
                         .encode()
                 : RestoreOrPurgeDeleted.ofGroup(
@@ -242,7 +247,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Returns a change time that may be older than, newer than or equal to the previous one, or absent. */
-    private static long changedMillis(long operation) {
+    private static long changeTimeMillis(long operation) {
         return operation % 5 * (operation / 100);
     }
 
@@ -253,13 +258,14 @@ final class BrokerWorkload implements Workload {
 
     private static ConsumerGroupSettings settings(SplittableRandom random) {
         return new ConsumerGroupSettings(
-                maybe(random.nextInt(4), random),
-                maybe(random.nextBoolean() ? List.of() : List.of(Duration.ofSeconds(random.nextInt(9))), random),
-                maybe(ConsumerGroupSettings.StartPosition.LATEST, random),
-                maybe(new ConsumerGroupSettings.Pause(random.nextInt(3), "why"), random));
+                randomlyPresent(random.nextInt(4), random),
+                randomlyPresent(
+                        random.nextBoolean() ? List.of() : List.of(Duration.ofSeconds(random.nextInt(9))), random),
+                randomlyPresent(ConsumerGroupSettings.StartPosition.LATEST, random),
+                randomlyPresent(new ConsumerGroupSettings.Pause(random.nextInt(3), "why"), random));
     }
 
-    private static <T> Optional<T> maybe(T value, SplittableRandom random) {
+    private static <T> Optional<T> randomlyPresent(T value, SplittableRandom random) {
         return random.nextBoolean() ? Optional.of(value) : Optional.empty();
     }
 
@@ -281,8 +287,8 @@ final class BrokerWorkload implements Workload {
                 "g" + random.nextInt(2),
                 1 + random.nextInt(10),
                 random.nextInt(2),
-                ConsumerProgressWorkload.offset(operation, random),
-                random.nextInt(ConsumerProgressWorkload.NONCES));
+                ConsumerProgressWorkload.randomOffset(operation, random),
+                random.nextInt(ConsumerProgressWorkload.LEASE_NONCE_COUNT));
     }
 
     /** The result may be valid, be a duplicate, or refer to a missing queue or lease. */
@@ -308,7 +314,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Stores or resolves pending messages. Most tickets come from the replica with the highest applied index. */
-    private ByteBuffer pendingCommand(long operation, SplittableRandom random) {
+    private ByteBuffer pendingMessageCommand(long operation, SplittableRandom random) {
         PendingMessageTable pendingTable = Collections.max(machines, Comparator.comparingLong(Machine::appliedIndex))
                 .state
                 .pending();
@@ -372,13 +378,13 @@ final class BrokerWorkload implements Workload {
         return untils;
     }
 
-    /** As {@link #pendingCommand}, with compact batches, some of which are duplicates. */
+    /** As {@link #pendingMessageCommand}, with compact batches, some of which are duplicates. */
     private static ByteBuffer pendingBatchCommand(long operation, long ticket, SplittableRandom random) {
         boolean half = random.nextBoolean();
         long[] times = random.longs(1 + random.nextInt(4), 1, 1000)
                 .map(later -> half ? 0 : operation + later)
                 .toArray();
-        byte[] sent = CompactBatches.pending(10 + random.nextInt(3), random.nextInt(3), 1 + operation / 50, times);
+        byte[] sent = CompactBatches.pendingBatch(10 + random.nextInt(3), random.nextInt(3), 1 + operation / 50, times);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(sent, operation, 1 + random.nextInt(10)));
         return random.nextBoolean()
                 ? new StorePendingBatch(operation, "user", "topic", batch).encode()
@@ -396,7 +402,7 @@ final class BrokerWorkload implements Workload {
             Optional<String> tag = random.nextInt(3) == 0 ? Optional.of("tag" + random.nextInt(3)) : Optional.empty();
             builder.add(body, tag, List.of(), Map.of(), group);
         }
-        byte[] batch = CompactBatches.sealed(
+        byte[] batch = CompactBatches.sealToBytes(
                 builder, random.nextInt(4), random.nextInt(5), 1 + operation / 20 + random.nextInt(3));
         return CompactBatches.command(batch, operation, 1 + random.nextInt(10));
     }
@@ -418,19 +424,19 @@ final class BrokerWorkload implements Workload {
     }
 
     private static final class Machine implements SimulatedStateMachine {
-        private final UnaryOperator<StateStore> crash;
+        private final UnaryOperator<StateStore> crashAndReopenStore;
         private StateStore store;
         private ReplicatedState state;
 
-        Machine(StateStore store, UnaryOperator<StateStore> crash) {
+        Machine(StateStore store, UnaryOperator<StateStore> crashAndReopenStore) {
             this.store = store;
-            this.crash = crash;
+            this.crashAndReopenStore = crashAndReopenStore;
             state = ReplicatedState.of(store);
         }
 
         @Override
         public void restart() {
-            store = crash.apply(store);
+            store = crashAndReopenStore.apply(store);
             state = ReplicatedState.of(store);
         }
 
@@ -448,12 +454,13 @@ final class BrokerWorkload implements Workload {
         @Override
         public long stateHash() {
             QueueIndex queues = state.queues();
-            long hash = state.machine().entryTimeMillis() * 31 + ConsumerProgressWorkload.hashOf(state.progress());
+            long hash =
+                    state.machine().entryTimeMillis() * 31 + ConsumerProgressWorkload.hashOf(state.consumerGroups());
             hash = hash * 31 + state.features().current();
-            hash = (hash * 31 + queues.trimIndex()) * 31 + pendingHash();
-            hash = hash * 31 + state.progress().deleted().hashCode();
+            hash = (hash * 31 + queues.trimIndex()) * 31 + pendingMessagesHash();
+            hash = hash * 31 + state.consumerGroups().deleted().hashCode();
             for (TopicView topic : Stream.concat(
-                            state.topics().all().stream(), state.topics().deleted())
+                            state.topics().all().stream(), state.topics().softDeletedTopics())
                     .toList()) {
                 hash = hash * 31 + topic.toString().hashCode();
                 for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
@@ -468,7 +475,7 @@ final class BrokerWorkload implements Workload {
             return hash;
         }
 
-        private long pendingHash() {
+        private long pendingMessagesHash() {
             long[] hash = {state.pending().totals().hashCode()};
             store.scan(StateStore.Family.META, new byte[] {1}, new byte[] {6}, (key, value) -> {
                 hash[0] = (hash[0] * 31 + Arrays.hashCode(key)) * 31 + Arrays.hashCode(value);
@@ -503,8 +510,8 @@ final class BrokerWorkload implements Workload {
         }
 
         @Override
-        public void roleChanged(RoleChange change) {
-            state.machine().roleChanged(change);
+        public void onRoleChanged(RoleChange change) {
+            state.machine().onRoleChanged(change);
         }
     }
 }

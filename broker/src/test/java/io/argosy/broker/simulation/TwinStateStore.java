@@ -28,7 +28,7 @@ final class TwinStateStore implements StateStore {
 
     private static final long MEMORY_BYTES = 64 << 20;
     /** Marks RocksDB's files in a snapshot on the simulated disk. */
-    private static final String PREFIX = "rocksdb-";
+    private static final String ROCKSDB_FILE_PREFIX = "rocksdb-";
 
     /** RocksDB's own, among those of the family META. */
     private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
@@ -52,7 +52,7 @@ final class TwinStateStore implements StateStore {
         this.disk = disk;
         this.memory = memory;
         this.rocks = RocksStateStore.open(directory.resolve("state"), MEMORY_BYTES);
-        compareAll("opening");
+        assertStoresEqual("opening");
     }
 
     static TwinStateStore empty(Path directory, Disk disk) {
@@ -71,7 +71,7 @@ final class TwinStateStore implements StateStore {
         }
     }
 
-    private void compareAll(String after) {
+    private void assertStoresEqual(String after) {
         require(rocks.appliedIndex() == memory.appliedIndex(), "applied index after " + after);
         require(rocks.durableAppliedIndex() == memory.durableAppliedIndex(), "durable index after " + after);
         for (Family family : Family.values()) {
@@ -148,7 +148,7 @@ final class TwinStateStore implements StateStore {
     public void flush() {
         memory.flush();
         rocks.flush();
-        compareAll("a flush");
+        assertStoresEqual("a flush");
     }
 
     @Override
@@ -171,14 +171,14 @@ final class TwinStateStore implements StateStore {
         memory.flush();
         try (Stream<Path> files = Files.list(copy)) {
             for (Path file : files.sorted().toList()) {
-                try (Disk.DiskFile made = disk.open(target.resolve(PREFIX + file.getFileName()), true)) {
+                try (Disk.DiskFile made = disk.open(target.resolve(ROCKSDB_FILE_PREFIX + file.getFileName()), true)) {
                     made.write(new ByteBuffer[] {ByteBuffer.wrap(Files.readAllBytes(file))}, 1, 0);
                 }
             }
         } finally {
             delete(copy);
         }
-        compareAll("a snapshot");
+        assertStoresEqual("a snapshot");
         return index;
     }
 
@@ -187,17 +187,17 @@ final class TwinStateStore implements StateStore {
         Path copy = directory.resolve("copy" + copyCount++);
         Files.createDirectories(copy);
         for (String name : disk.list(source)) {
-            if (name.startsWith(PREFIX)) {
-                Files.write(copy.resolve(name.substring(PREFIX.length())), content(source.resolve(name)));
+            if (name.startsWith(ROCKSDB_FILE_PREFIX)) {
+                Files.write(copy.resolve(name.substring(ROCKSDB_FILE_PREFIX.length())), readFile(source.resolve(name)));
             }
         }
         memory.restore(source);
         rocks.restore(copy);
         delete(copy);
-        compareAll("a restoration");
+        assertStoresEqual("a restoration");
     }
 
-    private byte[] content(Path path) throws IOException {
+    private byte[] readFile(Path path) throws IOException {
         try (Disk.DiskFile file = disk.open(path, false)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) file.sizeBytes());
             while (bytes.hasRemaining() && file.read(bytes, bytes.position()) >= 0) {

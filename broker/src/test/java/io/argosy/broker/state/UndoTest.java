@@ -80,10 +80,10 @@ final class UndoTest {
 
     @BeforeEach
     void createOrders() {
-        create("orders", 1);
+        createTopic("orders", 1);
     }
 
-    private TopicCommandOutcome create(String name, int queues) {
+    private TopicCommandOutcome createTopic(String name, int queues) {
         return leader.commit(new CreateTopic(NOW, name, queues, THREE_DAYS), TopicCommandOutcome.class);
     }
 
@@ -110,33 +110,33 @@ final class UndoTest {
                 Stream.of(changes).map(change -> new QueueChange(queue, change)).toList()));
     }
 
-    private void read(String group, int count) {
+    private void consumeMessages(String group, int count) {
         updateProgress(group, ORDERS_ID, new ProgressChange.Opened(0), new ProgressChange.Acked(0, count));
     }
 
     private long lag(String group) {
-        return leader.progress.group(group).orElseThrow().queues().stream()
+        return leader.groupTable.group(group).orElseThrow().queues().stream()
                 .mapToLong(QueueView::lag)
                 .sum();
     }
 
-    private long messages(int topicId) {
+    private long messageCount(int topicId) {
         return leader.queues.maxOffset(topicId, 0) - leader.queues.minOffset(topicId, 0);
     }
 
-    private void delete(String topic) {
+    private void deleteTopic(String topic) {
         leader.commit(new DeleteTopic(NOW, topic, UNDO_DEADLINE));
     }
 
-    private Result topic(int id, Action step, String name) {
+    private Result restoreOrPurgeTopic(int id, Action step, String name) {
         return leader.commit(RestoreOrPurgeDeleted.ofTopic(NOW, id, step, UNDO_DEADLINE, NOW, name), Result.class);
     }
 
-    private Result group(int id, Action step, String name) {
+    private Result restoreOrPurgeGroup(int id, Action step, String name) {
         return leader.commit(RestoreOrPurgeDeleted.ofGroup(NOW, id, step, UNDO_DEADLINE, 90, name), Result.class);
     }
 
-    private int rows(Family... families) {
+    private int rowCount(Family... families) {
         List<byte[]> keys = new ArrayList<>();
         for (Family family : families) {
             store.scan(family, new byte[0], new byte[] {-1, -1, -1, -1, -1}, (key, value) -> keys.add(key));
@@ -144,7 +144,7 @@ final class UndoTest {
         return keys.size();
     }
 
-    private List<Long> storePending(int count, PendingReleaseCondition condition) {
+    private List<Long> storePendingMessages(int count, PendingReleaseCondition condition) {
         long index = leader.commit(
                 new StorePendingMessages(NOW, Collections.nCopies(count, condition), batch(ORDERS_ID, count), ""));
         return IntStream.range(0, count)
@@ -152,7 +152,7 @@ final class UndoTest {
                 .toList();
     }
 
-    private void releasePending(List<Long> tickets) {
+    private void releasePendingMessages(List<Long> tickets) {
         leader.commit(new ConditionalEnqueue(
                 NOW, new ConditionalEnqueue.PendingDue(tickets), batch(ORDERS_ID, tickets.size())));
     }
@@ -162,27 +162,27 @@ final class UndoTest {
         for (int i = 0; i < 100; i++) {
             leader.commit(batch(ORDERS_ID, 1000));
         }
-        read("billing", 50_000);
-        read("shipping", 40_000);
-        List<Long> delayed = storePending(50, new PendingReleaseCondition.Time(NOW));
-        List<Long> open = storePending(5, new PendingReleaseCondition.Commit());
+        consumeMessages("billing", 50_000);
+        consumeMessages("shipping", 40_000);
+        List<Long> delayed = storePendingMessages(50, new PendingReleaseCondition.Time(NOW));
+        List<Long> open = storePendingMessages(5, new PendingReleaseCondition.Commit());
 
-        delete("orders");
+        deleteTopic("orders");
         restart();
 
         assertThat(leader.topics.all()).isEmpty();
         assertThat(leader.topics.topic(ORDERS_ID)).isEmpty();
-        assertThat(leader.progress.group("billing").orElseThrow().queues()).isEmpty();
-        assertThat(leader.progress.hasReadRetainedMessages("billing")).isTrue();
+        assertThat(leader.groupTable.group("billing").orElseThrow().queues()).isEmpty();
+        assertThat(leader.groupTable.hasReadRetainedMessages("billing")).isTrue();
 
         leader.commit(batch(ORDERS_ID, 7)); // Refused.
         updateProgress("billing", ORDERS_ID, new ProgressChange.Acked(50_000, 10)); // Was in flight.
-        releasePending(delayed.subList(0, 30));
-        releasePending(open.subList(0, 2));
+        releasePendingMessages(delayed.subList(0, 30));
+        releasePendingMessages(open.subList(0, 2));
         restart();
-        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.DONE);
-        releasePending(delayed);
-        releasePending(open);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.DONE);
+        releasePendingMessages(delayed);
+        releasePendingMessages(open);
         restart();
 
         assertThat(leader.topics.topic("orders").map(TopicView::topicId)).contains(ORDERS_ID);
@@ -196,12 +196,12 @@ final class UndoTest {
     void batchCommittedWhileItsTopicIsDeletedIsRestoredWithTheTopic() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
-                CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, ORDERS_ID));
+                CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, 0, 0, 0), NOW, ORDERS_ID));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "orders", batch)), 0);
 
-        delete("orders");
+        deleteTopic("orders");
         leader.commit(new ReleasePendingBatch(NOW, first, batch));
-        topic(ORDERS_ID, Action.BACK, "orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
 
         assertThat(leader.messages(ORDERS_ID, 0)).hasSize(3);
     }
@@ -209,24 +209,26 @@ final class UndoTest {
     @Test
     void nameConflictLosesNoMessageOfEitherTopic() {
         leader.commit(batch(ORDERS_ID, 5));
-        delete("orders");
-        create("orders", 1);
+        deleteTopic("orders");
+        createTopic("orders", 1);
         leader.commit(batch(2, 3));
         List<Change> heard = new ArrayList<>();
         leader.topics.onChange(heard::add);
 
-        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
-        assertThat(topic(ORDERS_ID, Action.REPLACE, "orders")).isEqualTo(Result.DONE);
-        assertThat(topic(ORDERS_ID, Action.REPLACE, "orders")).as("repeated").isEqualTo(Result.DONE);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.REPLACE, "orders")).isEqualTo(Result.DONE);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.REPLACE, "orders"))
+                .as("repeated")
+                .isEqualTo(Result.DONE);
 
         assertThat(heard).hasExactlyElementsOfTypes(Change.Deleted.class, Change.Created.class);
         restart();
-        assertThat(topic(2, Action.BACK, "orders-new")).isEqualTo(Result.DONE);
+        assertThat(restoreOrPurgeTopic(2, Action.BACK, "orders-new")).isEqualTo(Result.DONE);
         restart();
         assertThat(leader.topics.all())
-                .extracting(topic -> topic.name() + " " + messages(topic.topicId()))
+                .extracting(topic -> topic.name() + " " + messageCount(topic.topicId()))
                 .containsExactly("orders 5", "orders-new 3");
-        assertThat(leader.topics.deleted()).isEmpty();
+        assertThat(leader.topics.softDeletedTopics()).isEmpty();
     }
 
     @Test
@@ -241,12 +243,12 @@ final class UndoTest {
                 new ProgressChange.Leased(0, 1, pushed),
                 new ProgressChange.Leased(1, 1, asked));
 
-        delete("orders");
-        topic(ORDERS_ID, Action.BACK, "orders");
+        deleteTopic("orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
         restart();
 
-        assertThat(leader.progress
-                        .copyOf(new GroupQueueKey("billing", ORDERS_ID, 0))
+        assertThat(leader.groupTable
+                        .copyProgress(new GroupQueueKey("billing", ORDERS_ID, 0))
                         .orElseThrow()
                         .leases()
                         .values())
@@ -258,14 +260,14 @@ final class UndoTest {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(first, LogEntry.crcOf(first), result -> {});
-        delete("orders");
-        topic(ORDERS_ID, Action.BACK, "old-orders");
+        deleteTopic("orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "old-orders");
         restart();
 
         ByteBuffer next = CompactBatches.command(CompactBatches.batch(7, 0, 1, "b"), NOW, ORDERS_ID);
         leader.raft.propose(next, LogEntry.crcOf(next), result -> {});
 
-        assertThat(messages(ORDERS_ID)).isEqualTo(2);
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(2);
     }
 
     /** Replicas that do not know the level forget the producers, and all must hold the same. */
@@ -275,13 +277,13 @@ final class UndoTest {
         leader.commit(new RaiseFeatureLevel(NOW, level));
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
-        delete("orders");
-        topic(ORDERS_ID, Action.BACK, "orders");
+        deleteTopic("orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
         restart();
 
         leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
 
-        assertThat(messages(ORDERS_ID)).isEqualTo(stored);
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(stored);
     }
 
     /** As clients up to commit 87d45687 send, if the queue has left their route meanwhile. */
@@ -290,27 +292,27 @@ final class UndoTest {
     void producerThatRestartsItsSequenceLosesNothing(int level, int lastSequence) {
         leader.commit(new RaiseFeatureLevel(NOW, level));
         send(lastSequence, Integer.MAX_VALUE);
-        delete("orders");
-        topic(ORDERS_ID, Action.BACK, "orders");
+        deleteTopic("orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
         restart();
 
         send(1, Integer.MIN_VALUE);
         send(1, Integer.MIN_VALUE);
 
-        assertThat(messages(ORDERS_ID)).isEqualTo(2);
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(2);
     }
 
     @Test
-    void dedupStateFromBelowLevelTenIsDroppedOnUndelete() {
+    void dedupStateFromBelowFeatureLevel10IsDroppedOnUndelete() {
         leader.commit(new RaiseFeatureLevel(NOW, 9));
         send(1, 100);
         leader.commit(new RaiseFeatureLevel(NOW, 10));
-        delete("orders");
-        topic(ORDERS_ID, Action.BACK, "orders");
+        deleteTopic("orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders");
 
         send(1, 200);
 
-        assertThat(messages(ORDERS_ID)).isEqualTo(2);
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(2);
     }
 
     /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
@@ -324,7 +326,7 @@ final class UndoTest {
         send(5, 200);
         send(6, 100);
 
-        assertThat(messages(ORDERS_ID)).isEqualTo(2);
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(2);
     }
 
     private void send(long sequence, int idCounter) {
@@ -342,46 +344,47 @@ final class UndoTest {
         ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(batch, LogEntry.crcOf(batch), result -> {});
 
-        delete("orders");
+        deleteTopic("orders");
 
         assertThat(leader.messages(ORDERS_ID, 0)).hasSize(1);
     }
 
     @Test
     void noDeadLetterGoesToADeletedTopic() {
-        create("letters", 1);
+        createTopic("letters", 1);
         updateProgress(
                 "billing",
                 ORDERS_ID,
                 new ProgressChange.Opened(0),
                 new ProgressChange.Leased(0, 1, new Lease(1, 9, 5, "c", 0, false)));
-        delete("letters");
+        deleteTopic("letters");
         ConditionalEnqueue deadLetter = new ConditionalEnqueue(
                 NOW, new ConditionalEnqueue.LeasedMessage("billing", ORDERS_ID, 0, 0, 5), batch(2, 1));
 
         assertThat(leader.commit(deadLetter, ConditionalEnqueueApplier.Outcome.class))
                 .isEqualTo(ConditionalEnqueueApplier.Outcome.NO_SUCH_QUEUE);
-        assertThat(messages(2)).isZero();
+        assertThat(messageCount(2)).isZero();
     }
 
     @Test
     void deletedTopicKeepsItsRetention() {
         leader.commit(new CreateTopic(NOW, "short", 1, Duration.ofMinutes(1)));
         leader.commit(batch(ORDERS_ID, 5));
-        delete("orders");
+        deleteTopic("orders");
 
-        assertThat(leader.topics.retentions(NOW).orElseThrow().maxRetention()).isEqualTo(THREE_DAYS);
+        assertThat(leader.topics.retentionRangeAt(NOW).orElseThrow().maxRetention())
+                .isEqualTo(THREE_DAYS);
         leader.commit(new TrimLog(NOW + 10 * MINUTE, 0));
-        assertThat(messages(ORDERS_ID)).isEqualTo(5);
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(5);
         leader.commit(new TrimLog(NOW + THREE_DAYS.toMillis() + 1, 0));
-        assertThat(messages(ORDERS_ID)).isZero();
+        assertThat(messageCount(ORDERS_ID)).isZero();
     }
 
     @Test
     void deletedResourcesArePurgedAfterADay() {
         leader.commit(batch(ORDERS_ID, 5));
-        read("billing", 2);
-        delete("orders");
+        consumeMessages("billing", 2);
+        deleteTopic("orders");
         leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE));
         boolean[] leads = {true};
         DeletedResourcePurger due =
@@ -392,149 +395,158 @@ final class UndoTest {
         leader.nowMillis.set(UNDO_DEADLINE);
         leads[0] = false;
         due.purgeExpired();
-        assertThat(leader.topics.deleted()).hasSize(1);
-        assertThat(leader.progress.deleted()).hasSize(1);
+        assertThat(leader.topics.softDeletedTopics()).hasSize(1);
+        assertThat(leader.groupTable.deleted()).hasSize(1);
 
         leads[0] = true;
         due.purgeExpired();
-        assertThat(rows(Family.TOPICS, Family.QUEUE_INDEX, Family.GROUPS, Family.PROGRESS))
+        assertThat(rowCount(Family.TOPICS, Family.QUEUE_INDEX, Family.GROUPS, Family.PROGRESS))
                 .isZero();
-        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.MISSING);
-        assertThat(group(1, Action.BACK, "billing")).isEqualTo(Result.MISSING);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(restoreOrPurgeGroup(1, Action.BACK, "billing")).isEqualTo(Result.MISSING);
     }
 
     @Test
     void latePurgeAffectsNeitherARestoreNorALaterDeletion() {
-        read("billing", 1);
-        assertThat(topic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
-        assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
+        consumeMessages("billing", 1);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(restoreOrPurgeGroup(1, Action.GONE, "")).isEqualTo(Result.MISSING);
         leader.commit(new DeleteTopic(NOW, "orders", UNDO_DEADLINE + 1));
         leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE + 1));
 
-        assertThat(topic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
-        assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
-        assertThat(leader.topics.deleted()).hasSize(1);
-        assertThat(leader.progress.deleted()).hasSize(1);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(restoreOrPurgeGroup(1, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(leader.topics.softDeletedTopics()).hasSize(1);
+        assertThat(leader.groupTable.deleted()).hasSize(1);
     }
 
     @Test
     void oldestDeletedTopicIsPurgedOnlyIfThatFreesEnoughQueues() {
         int wide = TopicLimits.QUEUES_MAX;
-        int most = (int) (TopicTable.GROUP_QUEUES_MAX / wide);
+        int most = (int) (TopicTable.BROKER_GROUP_QUEUES_MAX / wide);
         for (int i = 0; i < most; i++) {
-            create("wide" + i, wide);
+            createTopic("wide" + i, wide);
         }
         leader.commit(new DeleteTopic(NOW, "orders", UNDO_DEADLINE - 1));
 
-        assertThat(create("more", wide)).isInstanceOf(TopicCommandOutcome.TooManyQueues.class);
-        assertThat(leader.topics.deleted()).hasSize(1);
+        assertThat(createTopic("more", wide)).isInstanceOf(TopicCommandOutcome.TooManyQueues.class);
+        assertThat(leader.topics.softDeletedTopics()).hasSize(1);
 
-        delete("wide0");
-        delete("wide1");
-        assertThat(create("more", wide)).isInstanceOf(TopicCommandOutcome.Created.class);
+        deleteTopic("wide0");
+        deleteTopic("wide1");
+        assertThat(createTopic("more", wide)).isInstanceOf(TopicCommandOutcome.Created.class);
         restart();
-        assertThat(leader.topics.deleted()).extracting(TopicView::name).containsExactly("wide1");
+        assertThat(leader.topics.softDeletedTopics())
+                .extracting(TopicView::name)
+                .containsExactly("wide1");
     }
 
     @Test
     void removedBrokerGroupRejectsUndelete() {
-        delete("orders");
+        deleteTopic("orders");
         long index = leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.LEAVING, 0));
         leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.GONE, index));
 
-        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(restoreOrPurgeTopic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.MISSING);
     }
 
     @Test
-    void restorableDeletionsAreLimited() {
-        for (int i = 0; i <= UndoWindow.DELETED_MAX; i++) {
-            create("t", 1);
+    void numberOfRestorableDeletionsIsLimited() {
+        for (int i = 0; i <= UndoWindow.SOFT_DELETED_MAX; i++) {
+            createTopic("t", 1);
             leader.commit(new DeleteTopic(NOW, "t", UNDO_DEADLINE + i));
             updateProgress("g", ORDERS_ID);
             leader.commit(new DeleteConsumerGroup(NOW, "g", 7, UNDO_DEADLINE + i));
         }
 
         assertThat(leader.topics
-                        .deleted()
-                        .mapToLong(TopicView::deletedUntilMillis)
+                        .softDeletedTopics()
+                        .mapToLong(TopicView::restorableUntilMillis)
                         .min())
                 .hasValue(UNDO_DEADLINE + 1);
-        assertThat(leader.progress.deleted().get(0).untilMillis()).isEqualTo(UNDO_DEADLINE + 1);
-        assertThat(rows(Family.GROUPS)).isEqualTo(UndoWindow.DELETED_MAX);
+        assertThat(leader.groupTable.deleted().get(0).restorableUntilMillis()).isEqualTo(UNDO_DEADLINE + 1);
+        assertThat(rowCount(Family.GROUPS)).isEqualTo(UndoWindow.SOFT_DELETED_MAX);
     }
 
-    private void attempts(String group, int number, long changedMillis) {
-        ConsumerGroupSettings settings = TestSettings.attempts(number);
+    private void setMaxAttempts(String group, int number, long changedMillis) {
+        ConsumerGroupSettings settings = TestSettings.groupWithMaxAttempts(number);
         leader.commit(new ConfigureConsumerGroup(NOW, group, settings.withChangeTime(changedMillis)));
     }
 
     @Test
     void undeletedGroupKeepsProgressAndSettingsButNotReceiptHandles() {
         leader.commit(batch(ORDERS_ID, 10));
-        read("billing", 6);
-        attempts("billing", 3, NOW - 5);
+        consumeMessages("billing", 6);
+        setMaxAttempts("billing", 3, NOW - 5);
         leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE));
         restart();
-        assertThat(leader.progress.groups()).isEmpty();
-        assertThat(leader.progress.firstUnreadOffsets(ORDERS_ID))
+        assertThat(leader.groupTable.groups()).isEmpty();
+        assertThat(leader.groupTable.firstUnreadOffsets(ORDERS_ID))
                 .as("it holds no log")
                 .isEmpty();
-        read("billing", 1);
-        attempts("billing", 9, NOW + 5);
-        ConsumerGroupSettings ofTheOther = leader.progress.settings("billing");
+        consumeMessages("billing", 1);
+        setMaxAttempts("billing", 9, NOW + 5);
+        ConsumerGroupSettings ofTheOther = leader.groupTable.settings("billing");
 
-        assertThat(group(1, Action.BACK, "billing")).isEqualTo(Result.NAME_TAKEN);
-        assertThat(group(1, Action.REPLACE, "billing")).isEqualTo(Result.DONE);
-        assertThat(group(1, Action.REPLACE, "billing")).as("repeated").isEqualTo(Result.DONE);
+        assertThat(restoreOrPurgeGroup(1, Action.BACK, "billing")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(restoreOrPurgeGroup(1, Action.REPLACE, "billing")).isEqualTo(Result.DONE);
+        assertThat(restoreOrPurgeGroup(1, Action.REPLACE, "billing"))
+                .as("repeated")
+                .isEqualTo(Result.DONE);
         restart();
-        assertThat(group(2, Action.BACK, "billing-new")).isEqualTo(Result.DONE);
+        assertThat(restoreOrPurgeGroup(2, Action.BACK, "billing-new")).isEqualTo(Result.DONE);
         restart();
 
         assertThat(lag("billing")).isEqualTo(4);
         assertThat(lag("billing-new")).isEqualTo(9);
-        assertThat(leader.progress.settings("billing").attempts()).contains(3);
-        assertThat(leader.progress.shouldSyncSettings("billing", ofTheOther, NOW))
+        assertThat(leader.groupTable.settings("billing").attempts()).contains(3);
+        assertThat(leader.groupTable.shouldSyncSettings("billing", ofTheOther, NOW))
                 .as("from a broker group that still has the other one")
                 .isFalse();
-        assertThat(leader.progress.handlesFrom("billing")).isEqualTo(90);
-        assertThat(rows(Family.GROUPS)).isEqualTo(2);
+        assertThat(leader.groupTable.minValidHandleNonce("billing")).isEqualTo(90);
+        assertThat(rowCount(Family.GROUPS)).isEqualTo(2);
     }
 
     @Test
     void deletedGroupDropsProgressOfAPurgedTopic() {
-        read("billing", 6);
+        consumeMessages("billing", 6);
         leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE));
 
         leader.commit(new DeleteTopic(NOW, "orders"));
 
-        assertThat(leader.progress.deleted().get(0).topicIds()).isEmpty();
-        assertThat(rows(Family.PROGRESS)).isZero();
+        assertThat(leader.groupTable.deleted().get(0).topicIds()).isEmpty();
+        assertThat(rowCount(Family.PROGRESS)).isZero();
     }
 
     private void setRetention(Duration retention, long afterMinutes) {
         long now = NOW + afterMinutes * MINUTE;
         TopicSettings settings = retentionSettings(Optional.empty(), Optional.of(retention));
         leader.commit(new ConfigureTopic(
-                now, "orders", settings.withChangeTime(now).withGrace(RetentionGracePeriod.forAnHour(now))));
+                now,
+                "orders",
+                settings.withChangeTime(now).withRetentionGracePeriod(RetentionGracePeriod.forAnHour(now))));
     }
 
-    private long messagesAfterTrim(long afterMinutes) {
+    private long messageCountAfterTrim(long afterMinutes) {
         leader.commit(new TrimLog(NOW + afterMinutes * MINUTE, 0));
         restart();
-        return messages(ORDERS_ID);
+        return messageCount(ORDERS_ID);
     }
 
     @Test
     void retentionDecreaseRevertedWithinTheGracePeriodDeletesNothing() {
         leader.commit(batch(ORDERS_ID, 5));
         setRetention(Duration.ofHours(1), 600);
-        assertThat(messagesAfterTrim(659)).isEqualTo(5);
-        assertThat(leader.topics.retentions(NOW + 659 * MINUTE).orElseThrow().maxRetention())
+        assertThat(messageCountAfterTrim(659)).isEqualTo(5);
+        assertThat(leader.topics
+                        .retentionRangeAt(NOW + 659 * MINUTE)
+                        .orElseThrow()
+                        .maxRetention())
                 .isEqualTo(THREE_DAYS);
 
         setRetention(THREE_DAYS, 659);
 
-        assertThat(messagesAfterTrim(800)).isEqualTo(5);
+        assertThat(messageCountAfterTrim(800)).isEqualTo(5);
     }
 
     @Test
@@ -543,7 +555,7 @@ final class UndoTest {
         setRetention(Duration.ofHours(1), 600);
         setRetention(Duration.ofHours(1), 650);
 
-        assertThat(messagesAfterTrim(661)).isZero();
+        assertThat(messageCountAfterTrim(661)).isZero();
     }
 
     @Test
@@ -552,8 +564,8 @@ final class UndoTest {
         setRetention(Duration.ofHours(1), 600);
         setRetention(Duration.ofHours(2), 630);
 
-        assertThat(messagesAfterTrim(689)).isEqualTo(5);
-        assertThat(messagesAfterTrim(691)).isZero();
+        assertThat(messageCountAfterTrim(689)).isEqualTo(5);
+        assertThat(messageCountAfterTrim(691)).isZero();
     }
 
     @Test
@@ -564,7 +576,7 @@ final class UndoTest {
         leader.commit(new ConfigureTopic(
                 NOW + 601 * MINUTE, "orders", retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
 
-        assertThat(messagesAfterTrim(602)).isZero();
+        assertThat(messageCountAfterTrim(602)).isZero();
     }
 
     @Test
@@ -573,24 +585,24 @@ final class UndoTest {
         immediateOptionEndsTheGracePeriod();
         setRetention(THREE_DAYS, 700);
         restart();
-        assertThat(messages(ORDERS_ID)).isZero();
-        assertThat(messagesAfterTrim(710)).isZero();
+        assertThat(messageCount(ORDERS_ID)).isZero();
+        assertThat(messageCountAfterTrim(710)).isZero();
 
         setRetention(THREE_DAYS.plusDays(1), 720);
-        assertThat(messagesAfterTrim(730)).isZero();
+        assertThat(messageCountAfterTrim(730)).isZero();
     }
 
     @Test
     void shorterRetentionDeletesNothingBeforeTheNextTrim() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
         leader.commit(batch(ORDERS_ID, 5));
-        assertThat(messagesAfterTrim(600)).isEqualTo(5);
+        assertThat(messageCountAfterTrim(600)).isEqualTo(5);
         leader.commit(new ConfigureTopic(
                 NOW + 601 * MINUTE, "orders", retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
         restart();
 
-        assertThat(messages(ORDERS_ID)).isEqualTo(5);
-        assertThat(messagesAfterTrim(602)).isZero();
+        assertThat(messageCount(ORDERS_ID)).isEqualTo(5);
+        assertThat(messageCountAfterTrim(602)).isZero();
     }
 
     @Test
@@ -598,12 +610,12 @@ final class UndoTest {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, THREE_DAYS));
         setRetention(Duration.ofHours(1), 0);
-        ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.progress)
-                .page("", false)
-                .copies()
+        ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.groupTable)
+                .readPage("", false)
+                .settingsCommands()
                 .get(0)
                 .encode();
-        SettingsSynchronizer theirs = new SettingsSynchronizer(other.topics, other.progress);
+        SettingsSynchronizer theirs = new SettingsSynchronizer(other.topics, other.groupTable);
 
         other.commit(theirs.toLocalCommand(copy, NOW + 300 * MINUTE).orElseThrow());
 
@@ -614,13 +626,13 @@ final class UndoTest {
     }
 
     @Test
-    void lastRestoredBrokerGroupDoesNotShortenRetentionOfOthers() {
+    void brokerGroupThatUndeletesATopicLastDoesNotShortenItsRetentionElsewhere() {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, Duration.ofHours(1)));
-        delete("orders");
+        deleteTopic("orders");
         other.commit(new DeleteTopic(NOW, "orders", UNDO_DEADLINE));
 
-        topic(ORDERS_ID, Action.REPLACE, "orders");
+        restoreOrPurgeTopic(ORDERS_ID, Action.REPLACE, "orders");
         other.commit(RestoreOrPurgeDeleted.ofTopic(NOW + 5, ORDERS_ID, Action.REPLACE, UNDO_DEADLINE, NOW, "orders"));
 
         TopicSettings longer = leader.topics.topic("orders").orElseThrow().sharedSettings();

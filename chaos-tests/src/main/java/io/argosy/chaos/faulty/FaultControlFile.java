@@ -32,8 +32,8 @@ public final class FaultControlFile {
         CLOCK
     }
 
-    /** @param millis the fsync delay for {@code SLOW}, or the clock shift for {@code CLOCK} */
-    record ActiveFault(FaultKind kind, long millis) {}
+    /** @param delayOrShiftMillis the fsync delay for {@code SLOW}, or the clock shift for {@code CLOCK} */
+    record ActiveFault(FaultKind kind, long delayOrShiftMillis) {}
 
     private static final ActiveFault NONE = new ActiveFault(FaultKind.NONE, 0);
 
@@ -83,7 +83,7 @@ public final class FaultControlFile {
 
     // ---- called by the broker
 
-    ActiveFault now() {
+    ActiveFault readActiveFault() {
         if (!Files.exists(file)) {
             return NONE;
         }

@@ -26,22 +26,22 @@ final class FaultyDisk extends ForwardingDisk {
     }
 
     private void beforeSync() throws IOException {
-        FaultControlFile.ActiveFault now = fault.now();
+        FaultControlFile.ActiveFault now = fault.readActiveFault();
         if (now.kind() == FaultKind.SLOW) {
             fault.markTriggered();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(now.millis()));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(now.delayOrShiftMillis()));
         } else if (now.kind() == FaultKind.ERROR) {
             fault.markTriggered();
             throw new IOException("Input/output error");
         }
-        while (fault.now().kind() == FaultKind.HANG) {
+        while (fault.readActiveFault().kind() == FaultKind.HANG) {
             fault.markTriggered();
             LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
     private void beforeWrite() throws IOException {
-        FaultKind kind = fault.now().kind();
+        FaultKind kind = fault.readActiveFault().kind();
         if (kind == FaultKind.FULL) {
             fault.markTriggered();
             throw new DiskFullException("No space left on device");
@@ -74,7 +74,7 @@ final class FaultyDisk extends ForwardingDisk {
 
     /** Precedes operations that need no new space. Throws for a read-only disk, but not for a full one. */
     private void beforeTruncate() throws IOException {
-        if (fault.now().kind() == FaultKind.READ_ONLY) {
+        if (fault.readActiveFault().kind() == FaultKind.READ_ONLY) {
             beforeWrite();
         }
     }
@@ -93,7 +93,7 @@ final class FaultyDisk extends ForwardingDisk {
 
     @Override
     public long usableBytes(Path directory) throws IOException {
-        if (fault.now().kind() == FaultKind.FULL) {
+        if (fault.readActiveFault().kind() == FaultKind.FULL) {
             fault.markTriggered();
             return 0;
         }
@@ -119,7 +119,7 @@ final class FaultyDisk extends ForwardingDisk {
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
             beforeWriteUpTo(position + blocks.remaining());
-            forwardDirect(blocks, position);
+            forwardDirectWrite(blocks, position);
         }
 
         /** Throws if the fault fails a write up to this position. A full disk fails only writes that grow the file. */

@@ -153,18 +153,18 @@ final class PowerLossDisk extends ForwardingDisk {
                 if (unsynced.bufferedBytes > BUFFERED_BYTES_MAX) {
                     writeBack();
                 } else if (size > 0 && random.nextInt(4) == 0) {
-                    store(write, 1 + random.nextInt(size));
+                    persistWrite(write, 1 + random.nextInt(size));
                 }
             }
         }
 
-        private void store(Write write, int size) throws IOException {
+        private void persistWrite(Write write, int size) throws IOException {
             super.write(new ByteBuffer[] {ByteBuffer.wrap(write.bytes, 0, size)}, 1, write.position);
         }
 
         private void writeBack() throws IOException {
             for (Write write : unsynced.writes) {
-                store(write, write.bytes.length);
+                persistWrite(write, write.bytes.length);
             }
             unsynced.writes.clear();
             unsynced.bufferedBytes = 0;

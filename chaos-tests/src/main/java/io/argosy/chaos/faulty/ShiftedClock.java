@@ -27,8 +27,8 @@ final class ShiftedClock implements InstantSource {
         long now = System.nanoTime();
         if (now - lastPollNanos >= POLL_NANOS) {
             lastPollNanos = now;
-            FaultControlFile.ActiveFault state = fault.now();
-            shiftMillis = state.kind() == FaultKind.CLOCK ? state.millis() : 0;
+            FaultControlFile.ActiveFault state = fault.readActiveFault();
+            shiftMillis = state.kind() == FaultKind.CLOCK ? state.delayOrShiftMillis() : 0;
             if (shiftMillis != 0) {
                 fault.markTriggered();
             }

@@ -42,7 +42,7 @@ import org.apache.rocketmq.client.apis.message.MessageView;
  */
 record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker checker) {
 
-    private static final List<String> TOPICS = List.of(FloodWorkload.QUIET_TOPIC, FloodWorkload.RESERVED_TOPIC);
+    private static final List<String> TOPICS = List.of(FloodWorkload.QUIET_TOPIC, FloodWorkload.RESERVED_SPACE_TOPIC);
 
     /** A consumer gives up when it has received no new message for this long. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(45);
@@ -89,7 +89,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
     private BooleanSupplier keepReadingCondition(List<Subscription> subscriptions) {
         return new BooleanSupplier() {
             private int lastMissingCount = Integer.MAX_VALUE;
-            private long progressNanos;
+            private long lastProgressNanos;
 
             @Override
             public boolean getAsBoolean() {
@@ -99,9 +99,9 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                         .sum();
                 if (missing < lastMissingCount) {
                     lastMissingCount = missing;
-                    progressNanos = System.nanoTime();
+                    lastProgressNanos = System.nanoTime();
                 }
-                return missing > 0 && System.nanoTime() - progressNanos < IDLE_MAX.toNanos();
+                return missing > 0 && System.nanoTime() - lastProgressNanos < IDLE_MAX.toNanos();
             }
         };
     }
@@ -118,7 +118,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
             for (BooleanSupplier reading = keepReadingCondition(List.of(subscription)); reading.getAsBoolean(); ) {
                 for (ReceivedMessage message : consumer.poll(POLL_TIMEOUT)) {
                     Position position = new Position(message.queue().queueId(), message.queueOffset());
-                    checker.received(subscription, message.body(), Optional.of(position), true);
+                    checker.onReceived(subscription, message.body(), Optional.of(position), true);
                 }
                 consumer.commit();
             }
@@ -140,7 +140,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                     ByteBuffer view = message.getBody();
                     byte[] body = new byte[view.remaining()];
                     view.get(body);
-                    checker.received(subscription, body, Optional.empty(), message.getDeliveryAttempt() == 1);
+                    checker.onReceived(subscription, body, Optional.empty(), message.getDeliveryAttempt() == 1);
                     acknowledgements.add(consumer.ackAsync(message));
                 }
                 for (Future<Void> acknowledgement : acknowledgements) {
@@ -186,7 +186,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                     throw new IOException("the remoting client has failed: " + line);
                 }
                 if (words[0].equals("> got")) {
-                    checker.received(
+                    checker.onReceived(
                             subscriptions.stream()
                                     .filter(subscription -> subscription.group().equals(words[1]))
                                     .findFirst()

@@ -2,7 +2,7 @@ package io.argosy.chaos.flood;
 
 import static io.argosy.chaos.flood.FloodWorkload.FLOOD_TOPIC;
 import static io.argosy.chaos.flood.FloodWorkload.QUIET_TOPIC;
-import static io.argosy.chaos.flood.FloodWorkload.RESERVED_TOPIC;
+import static io.argosy.chaos.flood.FloodWorkload.RESERVED_SPACE_TOPIC;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -48,12 +48,12 @@ public final class FloodRun implements Callable<Integer> {
 
     static final int NEW_REPLICA = 4;
 
-    private static final Duration RELEASE_MAX = Duration.ofSeconds(60);
+    private static final Duration SPACE_RELEASE_TIMEOUT = Duration.ofSeconds(60);
 
     private final PrintStream out;
     private final long startMillis = System.currentTimeMillis();
     private final FloodHistoryChecker checker =
-            new FloodHistoryChecker(Map.of(RESERVED_TOPIC, FloodWorkload.RESERVE_BYTES));
+            new FloodHistoryChecker(Map.of(RESERVED_SPACE_TOPIC, FloodWorkload.RESERVED_SPACE_BYTES));
     private final List<Integer> members = new ArrayList<>(List.of(1, 2, 3));
 
     /** Failures other than those that the checker detects. */
@@ -116,7 +116,7 @@ public final class FloodRun implements Callable<Integer> {
             } catch (ExecutionException | RuntimeException e) {
                 problems.add("the run was aborted: " + e);
             }
-            return report(cluster.directory());
+            return reportVerdict(cluster.directory());
         }
     }
 
@@ -124,8 +124,8 @@ public final class FloodRun implements Callable<Integer> {
         cluster.start();
         createTopic(cluster, FLOOD_TOPIC);
         createTopic(cluster, QUIET_TOPIC);
-        String reserve = (FloodWorkload.RESERVE_BYTES >> 20) + "MiB";
-        createTopic(cluster, RESERVED_TOPIC, "--when-full", "refuse", "--reserve", reserve);
+        String reserve = (FloodWorkload.RESERVED_SPACE_BYTES >> 20) + "MiB";
+        createTopic(cluster, RESERVED_SPACE_TOPIC, "--when-full", "refuse", "--reserve", reserve);
     }
 
     private static void createTopic(ProcessCluster cluster, String topic, String... options) {
@@ -150,7 +150,7 @@ public final class FloodRun implements Callable<Integer> {
             load.finish();
             floodMessages = load.floodMessages();
             print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.logFillRatio()));
-            checkThatMessagesWereSaved(cluster);
+            checkMessagesSavedFromRetention(cluster);
 
             readFromReplica(cluster, readers, members.get(0), "first");
             readFromReplica(cluster, readers, NEW_REPLICA, "second");
@@ -174,7 +174,7 @@ public final class FloodRun implements Callable<Integer> {
         members.remove(Integer.valueOf(follower));
         members.add(NEW_REPLICA);
         print("replaced replica " + follower + " with replica " + NEW_REPLICA);
-        require(cluster.log(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
+        require(cluster.readLog(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
 
         do {
             load.awaitLogFills(load.logFillRatio() + 0.2 + random.nextDouble(0.5));
@@ -194,11 +194,13 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     /** Ensures that the run has tested what it is meant to test. */
-    private void checkThatMessagesWereSaved(ProcessCluster cluster) {
-        require(checker.hasReachedReserve(RESERVED_TOPIC), "no send to " + RESERVED_TOPIC + " was rejected");
+    private void checkMessagesSavedFromRetention(ProcessCluster cluster) {
+        require(
+                checker.hasFilledReservedSpace(RESERVED_SPACE_TOPIC),
+                "no send to " + RESERVED_SPACE_TOPIC + " was rejected");
         int leader = cluster.awaitReadyLeader(members);
-        for (String topic : List.of(QUIET_TOPIC, RESERVED_TOPIC)) {
-            long bytes = savedBytes(cluster, leader, topic);
+        for (String topic : List.of(QUIET_TOPIC, RESERVED_SPACE_TOPIC)) {
+            long bytes = bytesSavedFromRetention(cluster, leader, topic);
             print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
             require(bytes > 0, "no message of " + topic + " was saved");
         }
@@ -219,17 +221,19 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     private void checkThatSpaceIsReleased(ProcessCluster cluster, FloodWorkload load) {
-        Predicate<Integer> hasReleased =
-                id -> savedBytes(cluster, id, QUIET_TOPIC) + savedBytes(cluster, id, RESERVED_TOPIC) == 0;
+        Predicate<Integer> hasReleased = id -> bytesSavedFromRetention(cluster, id, QUIET_TOPIC)
+                        + bytesSavedFromRetention(cluster, id, RESERVED_SPACE_TOPIC)
+                == 0;
         require(
-                PollingWaiter.waitUntil(RELEASE_MAX, () -> members.stream().allMatch(hasReleased)),
+                PollingWaiter.waitUntil(
+                        SPACE_RELEASE_TIMEOUT, () -> members.stream().allMatch(hasReleased)),
                 "saved messages were not released after all consumer groups had read them");
         require(
-                PollingWaiter.waitUntil(RELEASE_MAX, load::isReservedTopicWritable),
-                RESERVED_TOPIC + " rejects sends after all consumer groups have read it");
+                PollingWaiter.waitUntil(SPACE_RELEASE_TIMEOUT, load::isReservedTopicWritable),
+                RESERVED_SPACE_TOPIC + " rejects sends after all consumer groups have read it");
     }
 
-    private static long savedBytes(ProcessCluster cluster, int replica, String topic) {
+    private static long bytesSavedFromRetention(ProcessCluster cluster, int replica, String topic) {
         String metrics = cluster.metrics(replica);
         if (metrics.isEmpty()) {
             throw new IllegalStateException("replica " + replica + " does not respond");
@@ -255,7 +259,7 @@ public final class FloodRun implements Callable<Integer> {
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(Path directory) throws IOException {
+    private boolean reportVerdict(Path directory) throws IOException {
         Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
         AnomalyCollector anomalies = checker.anomalies();
         anomalies.examples().forEach(example -> violations.put(example.kind(), anomalies.count(example.kind())));

@@ -28,23 +28,23 @@ final class FloodWorkload implements AutoCloseable {
     /** The quiet topic with default settings. */
     static final String QUIET_TOPIC = "payments";
     /** The quiet topic with {@code --when-full refuse} and a reserve. */
-    static final String RESERVED_TOPIC = "ledger";
+    static final String RESERVED_SPACE_TOPIC = "ledger";
 
     static final int QUEUES = 4;
     static final int LOG_FILL_COUNT = 5;
     static final long LOG_BYTES = 64 << 20;
-    static final long RESERVE_BYTES = 2 << 20;
+    static final long RESERVED_SPACE_BYTES = 2 << 20;
 
     /**
      * The number of rounds of quiet messages. A round sends about 5 KiB to {@link #QUIET_TOPIC}, 1.5 MiB in total. That is
      * less than half of the unreserved part of the 6.4 MiB pool, so the topic is protected however large the flood is.
-     * The messages to {@link #RESERVED_TOPIC} add up to 1.5 times the reserve.
+     * The messages to {@link #RESERVED_SPACE_TOPIC} add up to 1.5 times the reserve.
      */
-    private static final int ROUNDS = 300;
+    private static final int QUIET_TOPIC_SEND_ROUNDS = 300;
 
     private static final int QUIET_BURST_MAX = 9;
-    private static final int QUIET_BODY_BYTES = 1 << 10;
-    private static final int RESERVED_BODY_BYTES = 10 << 10;
+    private static final int QUIET_TOPIC_BODY_BYTES = 1 << 10;
+    private static final int RESERVED_TOPIC_BODY_BYTES = 10 << 10;
     private static final int FLOOD_BODY_BYTES = 32 << 10;
 
     private final ProcessCluster cluster;
@@ -52,10 +52,10 @@ final class FloodWorkload implements AutoCloseable {
     private final SplittableRandom random;
     private final Producer producer;
     private final RetryingSender reservedTopicSender;
-    private final AtomicLong ids = new AtomicLong();
+    private final AtomicLong messageIdCounter = new AtomicLong();
     private final AtomicLong floodMessages = new AtomicLong();
     private CompletableFuture<Void> floodTask = CompletableFuture.completedFuture(null);
-    private CompletableFuture<Void> quietTask = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> quietTopicSendTask = CompletableFuture.completedFuture(null);
     private volatile boolean stopping;
 
     FloodWorkload(ProcessCluster cluster, ArgosyClient client, FloodHistoryChecker checker, SplittableRandom random) {
@@ -64,21 +64,21 @@ final class FloodWorkload implements AutoCloseable {
         this.random = random;
         this.producer =
                 client.producer().deliveryTimeout(Duration.ofSeconds(50)).build();
-        this.reservedTopicSender = new RetryingSender(cluster, checker, RESERVED_TOPIC);
+        this.reservedTopicSender = new RetryingSender(cluster, checker, RESERVED_SPACE_TOPIC);
     }
 
     /** Sends a message to every queue of the quiet topics. */
     void sendFirstMessages() {
         sendBurst(QUEUES);
         for (int queue = 0; queue < QUEUES; queue++) {
-            sendReserved(queue);
+            sendToReservedSpaceTopic(queue);
         }
     }
 
     /** @param rate the maximum number of flood messages per second */
     void start(int rate) {
         floodTask = runInThread("flood", () -> flood(rate));
-        quietTask = runInThread("quiet", this::sendQuietMessages);
+        quietTopicSendTask = runInThread("quiet", this::sendToQuietTopic);
     }
 
     private static CompletableFuture<Void> runInThread(String name, Runnable work) {
@@ -100,7 +100,7 @@ final class FloodWorkload implements AutoCloseable {
             long before = floodMessages.get();
             PollingWaiter.await("a message of the flood is accepted", () -> {
                 floodTask.getNow(null);
-                quietTask.getNow(null);
+                quietTopicSendTask.getNow(null);
                 return floodMessages.get() > before;
             });
         }
@@ -108,7 +108,7 @@ final class FloodWorkload implements AutoCloseable {
 
     /** Waits for the last quiet message, and then stops the flood. */
     void finish() {
-        quietTask.join();
+        quietTopicSendTask.join();
         stopping = true;
         floodTask.join();
     }
@@ -117,7 +117,7 @@ final class FloodWorkload implements AutoCloseable {
         try (RetryingSender sender = new RetryingSender(cluster, checker, FLOOD_TOPIC)) {
             while (!stopping) {
                 long nextNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) / rate;
-                long id = ids.incrementAndGet();
+                long id = messageIdCounter.incrementAndGet();
                 if (sender.send(id, (int) (id % QUEUES), FLOOD_BODY_BYTES).isPresent()) {
                     floodMessages.incrementAndGet();
                 }
@@ -126,15 +126,15 @@ final class FloodWorkload implements AutoCloseable {
         }
     }
 
-    private void sendQuietMessages() {
-        for (int round = 0; round < ROUNDS; round++) {
-            double dueAtFills = (double) LOG_FILL_COUNT * round / ROUNDS;
+    private void sendToQuietTopic() {
+        for (int round = 0; round < QUIET_TOPIC_SEND_ROUNDS; round++) {
+            double dueAtFills = (double) LOG_FILL_COUNT * round / QUIET_TOPIC_SEND_ROUNDS;
             PollingWaiter.await("the flood continues", () -> stopping || logFillRatio() >= dueAtFills);
             if (stopping) {
                 return;
             }
             sendBurst(1 + random.nextInt(QUIET_BURST_MAX));
-            sendReserved(random.nextInt(QUEUES));
+            sendToReservedSpaceTopic(random.nextInt(QUEUES));
         }
     }
 
@@ -143,10 +143,10 @@ final class FloodWorkload implements AutoCloseable {
         Map<Long, CompletableFuture<SendReceipt>> receipts = new LinkedHashMap<>();
         int firstQueue = random.nextInt(QUEUES);
         for (int i = 0; i < count; i++) {
-            long id = ids.incrementAndGet();
+            long id = messageIdCounter.incrementAndGet();
             receipts.put(
                     id,
-                    producer.sendAsync(Message.builder(QUIET_TOPIC, TestMessageBody.of(id, QUIET_BODY_BYTES))
+                    producer.sendAsync(Message.builder(QUIET_TOPIC, TestMessageBody.of(id, QUIET_TOPIC_BODY_BYTES))
                             .queueIndex((firstQueue + i) % QUEUES)
                             .build()));
         }
@@ -155,22 +155,23 @@ final class FloodWorkload implements AutoCloseable {
             checker.onAcknowledged(
                     QUIET_TOPIC,
                     id,
-                    QUIET_BODY_BYTES,
+                    QUIET_TOPIC_BODY_BYTES,
                     new Position(receipt.queue().queueId(), receipt.queueOffset()));
         });
     }
 
-    private void sendReserved(int queue) {
-        long id = ids.incrementAndGet();
+    private void sendToReservedSpaceTopic(int queue) {
+        long id = messageIdCounter.incrementAndGet();
         reservedTopicSender
-                .send(id, queue, RESERVED_BODY_BYTES)
-                .ifPresent(offset ->
-                        checker.onAcknowledged(RESERVED_TOPIC, id, RESERVED_BODY_BYTES, new Position(queue, offset)));
+                .send(id, queue, RESERVED_TOPIC_BODY_BYTES)
+                .ifPresent(offset -> checker.onAcknowledged(
+                        RESERVED_SPACE_TOPIC, id, RESERVED_TOPIC_BODY_BYTES, new Position(queue, offset)));
     }
 
     /** Tries to send one more message to the topic with the reserve, which no consumer group is expected to read. */
     boolean isReservedTopicWritable() {
-        OptionalLong offset = reservedTopicSender.send(ids.incrementAndGet(), 0, RESERVED_BODY_BYTES);
+        OptionalLong offset =
+                reservedTopicSender.send(messageIdCounter.incrementAndGet(), 0, RESERVED_TOPIC_BODY_BYTES);
         return offset.isPresent();
     }
 
@@ -178,7 +179,7 @@ final class FloodWorkload implements AutoCloseable {
     public void close() {
         stopping = true;
         // Failures of the senders were already thrown to the caller, or follow from the failure that ends the run.
-        CompletableFuture.allOf(floodTask, quietTask)
+        CompletableFuture.allOf(floodTask, quietTopicSendTask)
                 .exceptionally(failure -> null)
                 .join();
         reservedTopicSender.close();

@@ -27,7 +27,7 @@ final class RetryingSender implements AutoCloseable {
     private static final long RETRY_PAUSE_MILLIS = 100;
 
     /** Distinguishes a lack of space from overload, which has the same error code. */
-    private static final Pattern LACK_OF_SPACE = Pattern.compile("\\b(log|reserve|unread|disk)\\b");
+    private static final Pattern OUT_OF_SPACE_ERROR = Pattern.compile("\\b(log|reserve|unread|disk)\\b");
 
     private final ProcessCluster cluster;
     private final FloodHistoryChecker checker;
@@ -57,7 +57,7 @@ final class RetryingSender implements AutoCloseable {
                     return OptionalLong.of(response.getEntries(0).getOffset());
                 }
                 if (status.getCode() == Code.TOO_MANY_REQUESTS
-                        && LACK_OF_SPACE.matcher(status.getMessage()).find()) {
+                        && OUT_OF_SPACE_ERROR.matcher(status.getMessage()).find()) {
                     checker.onRejected(topic, status.getMessage());
                     return OptionalLong.empty();
                 }

@@ -29,7 +29,7 @@ final class BrokerGroupHistoryChecker {
      */
     static final long STALE_ROUTE_MILLIS = 35_000;
 
-    private static final int EXAMPLES_MAX = 20;
+    private static final int VIOLATION_EXAMPLES_MAX = 20;
 
     /** The Argosy client (OWN), the RocketMQ gRPC client (OFFICIAL) or the RocketMQ remoting client (CLASSIC). */
     enum ConsumerType {
@@ -60,7 +60,7 @@ final class BrokerGroupHistoryChecker {
     /** The send statistics of one continuously sending client. */
     static final class SenderStats {
         long ackCount;
-        long failed;
+        long failedSends;
         long lastAckMillis;
 
         /** The longest gap between two acknowledgements while a broker group was down. */
@@ -70,35 +70,35 @@ final class BrokerGroupHistoryChecker {
     /**
      * The outcome of checking all recorded sends and deliveries.
      *
-     * @param stalled the number of producers that went longer than allowed without an acknowledged send
-     * @param examples human-readable descriptions of some of the violations
+     * @param stalledProducers the number of producers that went longer than allowed without an acknowledged send
+     * @param violationExamples human-readable descriptions of some of the violations
      */
     record CheckResult(
             Map<GuaranteeViolation, Long> anomalies,
-            long failed,
-            long late,
+            long failedSends,
+            long lateSendsToDrainedGroup,
             long duplicates,
-            long stalled,
-            List<String> examples) {
+            long stalledProducers,
+            List<String> violationExamples) {
         boolean passed() {
-            return anomalies.isEmpty() && failed == 0 && late == 0 && stalled == 0;
+            return anomalies.isEmpty() && failedSends == 0 && lateSendsToDrainedGroup == 0 && stalledProducers == 0;
         }
     }
 
-    private final Set<ConsumerType> readersOfLoad;
-    private final long gapMillisMax;
+    private final Set<ConsumerType> workloadConsumerTypes;
+    private final long ackGapMillisMax;
     private final Map<String, MessageRecord> records = new HashMap<>();
     private final Map<String, SenderStats> senders = new TreeMap<>();
-    private final List<String> examples = new ArrayList<>();
+    private final List<String> violationExamples = new ArrayList<>();
     private long killMillis = Long.MAX_VALUE;
     private long groupDownMillis;
     private long groupUpMillis = Long.MAX_VALUE;
     private String drainedGroup = "";
     private long drainedMillis;
 
-    BrokerGroupHistoryChecker(Set<ConsumerType> readersOfLoad, long gapMillisMax) {
-        this.readersOfLoad = Set.copyOf(readersOfLoad);
-        this.gapMillisMax = gapMillisMax;
+    BrokerGroupHistoryChecker(Set<ConsumerType> workloadConsumerTypes, long ackGapMillisMax) {
+        this.workloadConsumerTypes = Set.copyOf(workloadConsumerTypes);
+        this.ackGapMillisMax = ackGapMillisMax;
     }
 
     private MessageRecord recordOf(String body) {
@@ -106,7 +106,7 @@ final class BrokerGroupHistoryChecker {
     }
 
     /** Records an acknowledged message of the continuous load, which every consumer group must receive. */
-    synchronized void acked(String sender, String body, long nowMillis) {
+    synchronized void onSendAcked(String sender, String body, long nowMillis) {
         SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
         if (nowMillis >= killMillis && by.lastAckMillis < groupUpMillis && by.ackCount > 0) {
             by.longestGapMillis = Math.max(by.longestGapMillis, nowMillis - by.lastAckMillis);
@@ -118,8 +118,8 @@ final class BrokerGroupHistoryChecker {
     }
 
     synchronized void failed(String sender, String reason) {
-        senders.computeIfAbsent(sender, first -> new SenderStats()).failed++;
-        addExample("a send of " + sender + " failed: " + reason);
+        senders.computeIfAbsent(sender, first -> new SenderStats()).failedSends++;
+        addViolationExample("a send of " + sender + " failed: " + reason);
     }
 
     /**
@@ -168,7 +168,7 @@ final class BrokerGroupHistoryChecker {
         groupUpMillis = nowMillis;
     }
 
-    synchronized void drained(String brokerGroup, long nowMillis) {
+    synchronized void onGroupDrained(String brokerGroup, long nowMillis) {
         drainedGroup = brokerGroup;
         drainedMillis = nowMillis;
     }
@@ -188,7 +188,8 @@ final class BrokerGroupHistoryChecker {
 
     private boolean isMissing(MessageRecord message) {
         return message.ackedMillis > 0
-                && !message.readers.containsAll(message.fromWorkload ? readersOfLoad : Set.of(ConsumerType.OWN));
+                && !message.readers.containsAll(
+                        message.fromWorkload ? workloadConsumerTypes : Set.of(ConsumerType.OWN));
     }
 
     /** Returns the statistics by sender name. Call this only after the senders have stopped. */
@@ -210,7 +211,7 @@ final class BrokerGroupHistoryChecker {
             MessageRecord message = entry.getValue();
             for (GuaranteeViolation anomaly : anomalies(message)) {
                 anomalies.merge(anomaly, 1L, Long::sum);
-                addExample(anomaly + " " + entry.getKey() + ", read by " + message.readers + ", at "
+                addViolationExample(anomaly + " " + entry.getKey() + ", read by " + message.readers + ", at "
                         + message.firstLocation + " and " + message.secondLocation);
             }
             duplicates += message.secondLocation == null ? 0 : 1;
@@ -219,20 +220,22 @@ final class BrokerGroupHistoryChecker {
                     && message.firstLocation.brokerGroup.equals(drainedGroup)
                     && message.ackedMillis > drainedMillis + STALE_ROUTE_MILLIS) {
                 late++;
-                addExample(entry.getKey() + " was stored in " + drainedGroup + " long after its drain began");
+                addViolationExample(entry.getKey() + " was stored in " + drainedGroup + " long after its drain began");
             }
         }
-        long failed =
-                senders.values().stream().mapToLong(sender -> sender.failed).sum();
+        long failed = senders.values().stream()
+                .mapToLong(sender -> sender.failedSends)
+                .sum();
         long stalled = 0;
         for (Map.Entry<String, SenderStats> entry : senders.entrySet()) {
             long gapMillis = entry.getValue().longestGapMillis;
-            if (gapMillis > gapMillisMax) {
+            if (gapMillis > ackGapMillisMax) {
                 stalled++;
-                addExample(entry.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + gapMillisMax);
+                addViolationExample(
+                        entry.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + ackGapMillisMax);
             }
         }
-        return new CheckResult(anomalies, failed, late, duplicates, stalled, List.copyOf(examples));
+        return new CheckResult(anomalies, failed, late, duplicates, stalled, List.copyOf(violationExamples));
     }
 
     private List<GuaranteeViolation> anomalies(MessageRecord message) {
@@ -261,9 +264,9 @@ final class BrokerGroupHistoryChecker {
                 && message.ackedMillis <= groupDownMillis + IN_FLIGHT_MILLIS;
     }
 
-    private void addExample(String text) {
-        if (examples.size() < EXAMPLES_MAX) {
-            examples.add(text);
+    private void addViolationExample(String text) {
+        if (violationExamples.size() < VIOLATION_EXAMPLES_MAX) {
+            violationExamples.add(text);
         }
     }
 }

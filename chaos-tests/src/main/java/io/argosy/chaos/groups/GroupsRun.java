@@ -46,8 +46,8 @@ import picocli.CommandLine.Option;
 public final class GroupsRun implements Callable<Integer> {
     private static final String BACKLOG_TOPIC = "backlog";
     private static final List<String> GROUP_NAMES = List.of("g1", "g2");
-    private static final int DEAD_SECONDS_MIN = 15;
-    private static final int DELAYED_MAX = 10_000;
+    private static final int GROUP_OUTAGE_SECONDS_MIN = 15;
+    private static final int DELAYED_MESSAGES_MAX = 10_000;
     private static final int TRANSACTIONS = 100;
     private static final int EXIT_REJECTED = 4;
 
@@ -119,7 +119,7 @@ public final class GroupsRun implements Callable<Integer> {
             first.start();
             second.runScript("start", "--nodes", "1", "--group", GROUP_NAMES.get(1), "--join", directory.toString());
             first.runCli("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
-            return report(run(List.of(first, second), directory), directory) ? 0 : 1;
+            return reportVerdict(run(List.of(first, second), directory), directory) ? 0 : 1;
         }
     }
 
@@ -137,15 +137,15 @@ public final class GroupsRun implements Callable<Integer> {
             // Start the consumer that uses RocketMQ's remoting client before any producer. That client starts reading
             // at the end of each queue unless the queue is new, so it would miss earlier messages.
             if (readers.contains(ConsumerType.CLASSIC)) {
-                load.startRemoting(clusterOptions.home());
+                load.startRemotingClients(clusterOptions.home());
             }
             if (NodeJsScriptRunner.canRun(clusterOptions.home())) {
                 load.node(clusterOptions.home());
             } else {
                 print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
             }
-            load.startArgosy(client);
-            load.startGrpc();
+            load.startArgosyClients(client);
+            load.startGrpcClients();
             awaitSends(checker, load);
 
             SplittableRandom random = new SplittableRandom(seed);
@@ -156,7 +156,7 @@ public final class GroupsRun implements Callable<Integer> {
             drainGroup(tools, GROUP_NAMES.get(drained), client, load, checker);
             groups.get(drained).kill(1);
             awaitSends(checker, load);
-            expectExitCode(0, "cluster status", tools.cliResult(withTimeout("cluster", "status")));
+            expectExitCode(0, "cluster status", tools.cliResult(withTimeoutOption("cluster", "status")));
 
             load.stopSending();
             boolean unused = PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> allConsumedBefore(checker, Long.MAX_VALUE));
@@ -165,7 +165,7 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     /** Appends a longer timeout to a CLI command, because the default is too short on a busy machine. */
-    private static String[] withTimeout(String... words) {
+    private static String[] withTimeoutOption(String... words) {
         return Stream.concat(Stream.of(words), Stream.of("--timeout", "1m")).toArray(String[]::new);
     }
 
@@ -188,7 +188,7 @@ public final class GroupsRun implements Callable<Integer> {
         group.kill(1);
         checker.onGroupDown(System.currentTimeMillis());
         print(name + " is killed");
-        PollingWaiter.pause(1_000L * Math.max(DEAD_SECONDS_MIN, seconds));
+        PollingWaiter.pause(1_000L * Math.max(GROUP_OUTAGE_SECONDS_MIN, seconds));
         group.restart(1);
         long back = System.currentTimeMillis();
         checker.onGroupUp(back);
@@ -212,12 +212,12 @@ public final class GroupsRun implements Callable<Integer> {
         List<Transaction> open = sendBacklog(client, checker);
         print(tools.runCli("broker-group", "drain", name).strip());
         long drainedMillis = System.currentTimeMillis();
-        checker.drained(name, drainedMillis);
+        checker.onGroupDrained(name, drainedMillis);
         print(tools.runCli("broker-group", "list").strip());
-        String[] remove = withTimeout("broker-group", "remove", name, "--yes");
+        String[] remove = withTimeoutOption("broker-group", "remove", name, "--yes");
         expectExitCode(EXIT_REJECTED, "the first remove", tools.cliResult(remove));
 
-        load.restartNode(clusterOptions.home());
+        load.restartNodeJsClient(clusterOptions.home());
         MixedClientWorkload.startConsumer(client, "late", BACKLOG_TOPIC, checker);
         for (int i = 0; i < open.size(); i++) {
             if (i % 2 == 0) {
@@ -245,7 +245,7 @@ public final class GroupsRun implements Callable<Integer> {
     /** Sends normal, delayed and half messages to a topic without consumers, and returns the open transactions. */
     private List<Transaction> sendBacklog(ArgosyClient client, BrokerGroupHistoryChecker checker) {
         Producer producer = client.producer().build();
-        int delayed = Math.min(DELAYED_MAX, unread / 10);
+        int delayed = Math.min(DELAYED_MESSAGES_MAX, unread / 10);
         for (int i = 0; i < unread; i++) {
             sendBacklog(producer, "unread-" + i, 0, checker);
         }
@@ -298,7 +298,7 @@ public final class GroupsRun implements Callable<Integer> {
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(BrokerGroupHistoryChecker checker, Path directory) throws IOException {
+    private boolean reportVerdict(BrokerGroupHistoryChecker checker, Path directory) throws IOException {
         BrokerGroupHistoryChecker.CheckResult verdict = checker.verdict();
         out.printf(Locale.ROOT, "%n%-8s %12s %7s %15s%n", "client", "acknowledged", "failed", "longest gap, ms");
         checker.senders()
@@ -307,15 +307,15 @@ public final class GroupsRun implements Callable<Integer> {
                         "%-8s %,12d %,7d %,15d%n",
                         name,
                         sender.ackCount,
-                        sender.failed,
+                        sender.failedSends,
                         sender.longestGapMillis));
         out.printf(
                 Locale.ROOT,
                 "%nstored twice: %d; stored in the drained group too late: %d; violated guarantees: %s%n",
                 verdict.duplicates(),
-                verdict.late(),
+                verdict.lateSendsToDrainedGroup(),
                 verdict.anomalies().isEmpty() ? "none" : verdict.anomalies());
-        verdict.examples().forEach(out::println);
+        verdict.violationExamples().forEach(out::println);
         problems.forEach(out::println);
         boolean passed = verdict.passed() && problems.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
@@ -325,8 +325,8 @@ public final class GroupsRun implements Callable<Integer> {
         result.put("passed", passed).put("seconds", seconds()).put("failovers", 0);
         result.putPOJO("anomalies", verdict.anomalies());
         result.putObject("faults").put("KILL", 1).put("MEMBERS", 1);
-        ObjectNode totals = result.putObject("totals").put("sent", stored + verdict.failed());
-        totals.put("stored", stored).put("again", verdict.duplicates()).put("unknown", verdict.failed());
+        ObjectNode totals = result.putObject("totals").put("sent", stored + verdict.failedSends());
+        totals.put("stored", stored).put("again", verdict.duplicates()).put("unknown", verdict.failedSends());
         mapper.writerWithDefaultPrettyPrinter()
                 .writeValue(directory.resolve("result.json").toFile(), result);
         return passed;

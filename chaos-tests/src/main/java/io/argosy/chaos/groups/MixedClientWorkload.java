@@ -45,7 +45,7 @@ final class MixedClientWorkload implements AutoCloseable {
     private final List<Thread> senders = new ArrayList<>();
     private final List<ClientProcess> clientProcesses = new ArrayList<>();
     private final List<Closeable> grpcClients = new ArrayList<>();
-    private Optional<ClientProcess> node = Optional.empty();
+    private Optional<ClientProcess> nodeJsClient = Optional.empty();
 
     /** A client in a child process, which reads commands and reports events, one per line. */
     private static final class ClientProcess {
@@ -95,13 +95,13 @@ final class MixedClientWorkload implements AutoCloseable {
                 .build();
     }
 
-    void startArgosy(ArgosyClient client) {
+    void startArgosyClients(ArgosyClient client) {
         startConsumer(client, "own", TOPIC, checker);
         Producer producer = client.producer().build();
         startSender("own", body -> producer.sendAsync(Message.of(TOPIC, body.getBytes(UTF_8))));
     }
 
-    void startGrpc() throws ClientException {
+    void startGrpcClients() throws ClientException {
         RocketMqClientFactory client = new RocketMqClientFactory(endpoints, false);
         grpcClients.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
             checker.onConsumed(
@@ -122,7 +122,7 @@ final class MixedClientWorkload implements AutoCloseable {
                         room.acquireUninterruptibly();
                         var unused = send.apply(body).whenComplete((receipt, failure) -> {
                             if (failure == null) {
-                                checker.acked(name, body, System.currentTimeMillis());
+                                checker.onSendAcked(name, body, System.currentTimeMillis());
                             } else {
                                 checker.failed(name, failure.toString());
                             }
@@ -139,7 +139,7 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     void node(Path home) throws IOException {
-        node = Optional.of(start(
+        nodeJsClient = Optional.of(start(
                 "node",
                 NodeJsScriptRunner.install(home).command(directory, "send.js", endpoints, TOPIC, "" + pauseMillis)));
     }
@@ -148,9 +148,9 @@ final class MixedClientWorkload implements AutoCloseable {
      * Restarts the Node.js client so that it learns the current routes, because that client never refreshes a topic's
      * route. Operators must also restart such clients before they remove a broker group.
      */
-    void restartNode(Path home) throws IOException {
-        if (node.isPresent()) {
-            ClientProcess old = node.get();
+    void restartNodeJsClient(Path home) throws IOException {
+        if (nodeJsClient.isPresent()) {
+            ClientProcess old = nodeJsClient.get();
             old.sendCommand("stop");
             PollingWaiter.await("the Node.js client stops sending", () -> old.stopped);
             old.process.destroyForcibly();
@@ -159,7 +159,7 @@ final class MixedClientWorkload implements AutoCloseable {
         }
     }
 
-    void startRemoting(Path home) throws IOException {
+    void startRemotingClients(Path home) throws IOException {
         ClientProcess program =
                 start("classic", RemotingProgramCommand.of(home, directory, endpoints, "-Dpause=" + pauseMillis));
         program.sendCommand("consume", "classic", TOPIC);
@@ -182,7 +182,7 @@ final class MixedClientWorkload implements AutoCloseable {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] words = line.split("\t", -1);
                 switch (words[0]) {
-                    case "> acked" -> checker.acked(name, words[2], System.currentTimeMillis());
+                    case "> acked" -> checker.onSendAcked(name, words[2], System.currentTimeMillis());
                     case "> refused", "> failed" -> checker.failed(name, line);
                     case "> got" -> checker.onConsumed(ConsumerType.CLASSIC, words[2]);
                     case "> stopped" -> program.stopped = true;

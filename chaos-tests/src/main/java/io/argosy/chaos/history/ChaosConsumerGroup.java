@@ -34,7 +34,7 @@ public enum ChaosConsumerGroup {
     public static final String RESULTS_TOPIC = "chaos-results";
 
     /** The maximum delivery attempts of {@link #REFUSING} and {@link #STUCK}, which fail on purpose. */
-    public static final int FEW_ATTEMPTS = 2;
+    public static final int REDUCED_DELIVERY_ATTEMPTS = 2;
 
     private static final int DEFAULT_ATTEMPTS = 17;
 
@@ -55,8 +55,8 @@ public enum ChaosConsumerGroup {
     }
 
     /** Returns the number of delivery attempts after which a message moves to the dead-letter queue. */
-    int attempts() {
-        return this == REFUSING || this == STUCK ? FEW_ATTEMPTS : DEFAULT_ATTEMPTS;
+    int deliveryAttemptsMax() {
+        return this == REFUSING || this == STUCK ? REDUCED_DELIVERY_ATTEMPTS : DEFAULT_ATTEMPTS;
     }
 
     /** Returns whether this consumer group may receive messages of the given kind. */
@@ -65,7 +65,7 @@ public enum ChaosConsumerGroup {
     }
 
     /** Returns whether this group's deliveries are known only at the end of the run, from its output topic. */
-    boolean isReadInTheEnd() {
+    boolean isVerifiedFromOutputTopic() {
         return this == PROCESSING;
     }
 

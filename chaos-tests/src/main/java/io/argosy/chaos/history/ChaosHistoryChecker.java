@@ -31,7 +31,7 @@ public final class ChaosHistoryChecker {
          * The highest message ID read from this queue so far, used to detect reordering. FIFO messages are tracked per
          * message group (ordering key), and other ordered messages per producer.
          */
-        private final Map<Long, Long> highestIds = new HashMap<>();
+        private final Map<Long, Long> highestMessageIds = new HashMap<>();
     }
 
     /** A pull consumer skipped to {@code offset}, which is valid only if retention deleted the skipped messages. */
@@ -64,8 +64,8 @@ public final class ChaosHistoryChecker {
 
     private final List<DeadLetter> deadLetters = new ArrayList<>();
     private final AnomalyCollector anomalies = new AnomalyCollector();
-    private long delivered;
-    private long redelivered;
+    private long deliveryCount;
+    private long redeliveryCount;
 
     /** Takes the start of the run on the monotonic clock and on the wall clock. */
     public ChaosHistoryChecker(long baseNanos, long baseMillis) {
@@ -83,12 +83,12 @@ public final class ChaosHistoryChecker {
     }
 
     /** Converts a {@code nanoTime} value to milliseconds since the start of the run. */
-    public long millis(long nanos) {
+    public long millisSinceRunStart(long nanos) {
         return (nanos - baseNanos) / 1_000_000;
     }
 
-    private int toTableMillis(long nanos) {
-        return (int) millis(nanos) + MessageHistoryTable.START_MILLIS;
+    private int toHistoryTableMillis(long nanos) {
+        return (int) millisSinceRunStart(nanos) + MessageHistoryTable.START_MILLIS;
     }
 
     private int relativeMillis(long millis) {
@@ -116,7 +116,7 @@ public final class ChaosHistoryChecker {
 
     /** Records that consumers are shutting down, so their messages may be redelivered to others. */
     public synchronized void onConsumersStopping(long nowNanos) {
-        fifoChecker.closed(nowNanos - baseNanos);
+        fifoChecker.onConsumersStopping(nowNanos - baseNanos);
     }
 
     /** Records that retention has deleted a queue's messages before the given offset. */
@@ -132,10 +132,10 @@ public final class ChaosHistoryChecker {
             case POLLED -> onPolled(event);
             case COMMITTED -> commits.onCommitted(event);
             case RESUMED -> commits.onResumed(event);
-            case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + location(event), -1, 0);
+            case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + describeLocation(event), -1, 0);
             default -> {
                 if (MessageHistoryTable.isValidId(event.id())) {
-                    onMessageEvent(event, table.block(event.id()), MessageHistoryTable.index(event.id()));
+                    onMessageEvent(event, table.block(event.id()), MessageHistoryTable.indexInBlock(event.id()));
                 } else {
                     anomalies.add(GuaranteeViolation.PHANTOM, "id " + event.id(), -1, 0);
                 }
@@ -146,40 +146,41 @@ public final class ChaosHistoryChecker {
     private void onMessageEvent(HistoryEvent event, Block block, int i) {
         switch (event.kind()) {
             case SENT -> {
-                block.kinds[i] = (byte) (event.groupOrKind() + 1);
-                block.startTimes[i] = toTableMillis(event.startNanos());
+                block.kinds[i] = (byte) (event.groupOrMessageKindOrdinal() + 1);
+                block.startTimes[i] = toHistoryTableMillis(event.startNanos());
                 block.tags[i] = (int) event.offset();
-                if (event.millis() != 0) {
-                    block.dueTimes[i] = relativeMillis(event.millis());
+                if (event.wallClockMillis() != 0) {
+                    block.dueTimes[i] = relativeMillis(event.wallClockMillis());
                 }
             }
             case STORED -> {
-                raiseOutcome(block, i, RecordedSendOutcome.STORED);
-                block.endTimes[i] = toTableMillis(event.endedNanos());
+                mergeSendOutcome(block, i, RecordedSendOutcome.STORED);
+                block.endTimes[i] = toHistoryTableMillis(event.endedNanos());
                 if (event.queueKey() >= 0) {
                     block.queueKeys[i] = event.queueKey() + 1;
                     block.offsets[i] = (int) event.offset();
                 }
             }
-            case NEVER -> raiseOutcome(block, i, RecordedSendOutcome.NEVER);
-            case UNKNOWN -> raiseOutcome(block, i, RecordedSendOutcome.UNKNOWN);
-            case UNSURE -> raiseOutcome(block, i, RecordedSendOutcome.UNSURE);
-            case ENDING -> block.dueTimes[i] = earliestTime(block.dueTimes[i], toTableMillis(event.startNanos()));
-            case DELIVERED -> delivered(event, block.deliveriesOf(event.groupOrKind()), i);
+            case NEVER -> mergeSendOutcome(block, i, RecordedSendOutcome.NEVER);
+            case UNKNOWN -> mergeSendOutcome(block, i, RecordedSendOutcome.UNKNOWN);
+            case UNSURE -> mergeSendOutcome(block, i, RecordedSendOutcome.UNSURE);
+            case ENDING ->
+                block.dueTimes[i] = earliestTime(block.dueTimes[i], toHistoryTableMillis(event.startNanos()));
+            case DELIVERED -> delivered(event, block.deliveriesOf(event.groupOrMessageKindOrdinal()), i);
             case ACKNOWLEDGING -> {
-                GroupDeliveries unused = done(event, block, i);
+                GroupDeliveries unused = recordAckStart(event, block, i);
                 onProcessingEnded(event);
             }
             case FAILED -> onProcessingEnded(event);
             case ACKNOWLEDGED -> {
-                GroupDeliveries seen = done(event, block, i);
-                seen.ackTimes[i] = earliestTime(seen.ackTimes[i], toTableMillis(event.endedNanos()));
+                GroupDeliveries seen = recordAckStart(event, block, i);
+                seen.ackTimes[i] = earliestTime(seen.ackTimes[i], toHistoryTableMillis(event.endedNanos()));
                 onProcessingEnded(event);
             }
             case FOUND -> onFoundInQueue(event, block, i);
             case LETTER -> {
                 block.deadLetters[i] = increment(block.deadLetters[i]);
-                deadLetters.add(new DeadLetter(GROUPS[event.groupOrKind()], event.id()));
+                deadLetters.add(new DeadLetter(GROUPS[event.groupOrMessageKindOrdinal()], event.id()));
             }
             case NOTHING, BEGINS, POLLED, COMMITTED, RESUMED, BROKEN ->
                 throw new IllegalArgumentException(event + " refers to no message");
@@ -187,19 +188,20 @@ public final class ChaosHistoryChecker {
     }
 
     private void onProcessingEnded(HistoryEvent event) {
-        if (GROUPS[event.groupOrKind()].topic().isFifo()) {
-            fifoChecker.ends(event.groupOrKind(), event.offset(), event.id(), event.startNanos() - baseNanos);
+        if (GROUPS[event.groupOrMessageKindOrdinal()].topic().isFifo()) {
+            fifoChecker.onProcessingEnded(
+                    event.groupOrMessageKindOrdinal(), event.offset(), event.id(), event.startNanos() - baseNanos);
         }
     }
 
-    private GroupDeliveries done(HistoryEvent event, Block block, int i) {
-        GroupDeliveries seen = block.deliveriesOf(event.groupOrKind());
-        ackedCounts[event.groupOrKind()] += seen.ackStartTimes[i] == 0 ? 1 : 0;
-        seen.ackStartTimes[i] = earliestTime(seen.ackStartTimes[i], toTableMillis(event.startNanos()));
+    private GroupDeliveries recordAckStart(HistoryEvent event, Block block, int i) {
+        GroupDeliveries seen = block.deliveriesOf(event.groupOrMessageKindOrdinal());
+        ackedCounts[event.groupOrMessageKindOrdinal()] += seen.ackStartTimes[i] == 0 ? 1 : 0;
+        seen.ackStartTimes[i] = earliestTime(seen.ackStartTimes[i], toHistoryTableMillis(event.startNanos()));
         return seen;
     }
 
-    private static void raiseOutcome(Block block, int i, RecordedSendOutcome outcome) {
+    private static void mergeSendOutcome(Block block, int i, RecordedSendOutcome outcome) {
         block.outcomes[i] = (byte) Math.max(block.outcomes[i], outcome.ordinal());
     }
 
@@ -212,22 +214,23 @@ public final class ChaosHistoryChecker {
     }
 
     private void delivered(HistoryEvent event, GroupDeliveries seen, int i) {
-        if (event.groupOrKind() != ChaosConsumerGroup.SEEKING.ordinal()) {
-            delivered++;
-            redelivered += seen.deliveryCounts[i] > 0 ? 1 : 0;
+        if (event.groupOrMessageKindOrdinal() != ChaosConsumerGroup.SEEKING.ordinal()) {
+            deliveryCount++;
+            redeliveryCount += seen.deliveryCounts[i] > 0 ? 1 : 0;
         }
-        if (GROUPS[event.groupOrKind()].topic().isFifo()) {
-            fifoChecker.onDelivered(event.groupOrKind(), event.offset(), event.id(), event.endedNanos() - baseNanos);
+        if (GROUPS[event.groupOrMessageKindOrdinal()].topic().isFifo()) {
+            fifoChecker.onDelivered(
+                    event.groupOrMessageKindOrdinal(), event.offset(), event.id(), event.endedNanos() - baseNanos);
         }
         seen.deliveryCounts[i] = increment(seen.deliveryCounts[i]);
         if (seen.ackStartTimes[i] != 0
-                && toTableMillis(event.endedNanos()) > seen.ackStartTimes[i] + ACK_TRANSIT_MILLIS) {
-            redeliveryCounts[event.groupOrKind()]++;
+                && toHistoryTableMillis(event.endedNanos()) > seen.ackStartTimes[i] + ACK_TRANSIT_MILLIS) {
+            redeliveryCounts[event.groupOrMessageKindOrdinal()]++;
         }
-        seen.firstDeliveryTimes[i] = earliestTime(seen.firstDeliveryTimes[i], toTableMillis(event.endedNanos()));
-        seen.deliveryWallTimes[i] = earliestTime(seen.deliveryWallTimes[i], relativeMillis(event.millis()));
+        seen.firstDeliveryTimes[i] = earliestTime(seen.firstDeliveryTimes[i], toHistoryTableMillis(event.endedNanos()));
+        seen.deliveryWallTimes[i] = earliestTime(seen.deliveryWallTimes[i], relativeMillis(event.wallClockMillis()));
         if (event.startNanos() != 0) {
-            seen.receiveStartTimes[i] = Math.max(seen.receiveStartTimes[i], toTableMillis(event.startNanos()));
+            seen.receiveStartTimes[i] = Math.max(seen.receiveStartTimes[i], toHistoryTableMillis(event.startNanos()));
         }
     }
 
@@ -236,7 +239,8 @@ public final class ChaosHistoryChecker {
      * by both process and consumer group, because one process can consume for several groups.
      */
     private Map<Integer, Long> nextOffsets(HistoryEvent event) {
-        return nextPullOffsets.computeIfAbsent(event.id() << 8 | event.groupOrKind(), first -> new HashMap<>());
+        return nextPullOffsets.computeIfAbsent(
+                event.id() << 8 | event.groupOrMessageKindOrdinal(), first -> new HashMap<>());
     }
 
     private void onPolled(HistoryEvent event) {
@@ -244,7 +248,7 @@ public final class ChaosHistoryChecker {
         if (next != null && event.offset() == next) {
             return;
         }
-        String description = "reader " + event.id() + " got " + location(event) + " where " + next + " belongs";
+        String description = "reader " + event.id() + " got " + describeLocation(event) + " where " + next + " belongs";
         if (next == null || event.offset() < next) {
             anomalies.add(GuaranteeViolation.SKIPPED, description, -1, 0);
         } else {
@@ -258,24 +262,33 @@ public final class ChaosHistoryChecker {
         QueueScan read = queues.computeIfAbsent(event.queueKey(), first -> new QueueScan());
         long expected = read.nextOffset < 0 ? trims.firstOffset(event.queueKey()) : read.nextOffset;
         if (event.offset() != expected) {
-            report(GuaranteeViolation.GAP, location(event) + " comes where " + expected + " belongs", event.id());
+            reportViolation(
+                    GuaranteeViolation.GAP,
+                    describeLocation(event) + " comes where " + expected + " belongs",
+                    event.id());
         }
         read.nextOffset = event.offset() + 1;
         trims.onFoundInQueue(event.queueKey(), event.offset(), block, i);
         block.copyCounts[i] = increment(block.copyCounts[i]);
         if (block.copyCounts[i] == 2) {
-            report(GuaranteeViolation.TWICE, text(event.id()) + ", again at " + location(event), event.id());
+            reportViolation(
+                    GuaranteeViolation.TWICE,
+                    describeMessage(event.id()) + ", again at " + describeLocation(event),
+                    event.id());
         }
         if (block.queueKeys[i] != 0
                 && (block.queueKeys[i] != event.queueKey() + 1 || block.offsets[i] != (int) event.offset())) {
-            report(GuaranteeViolation.MOVED, text(event.id()) + " is at " + location(event), event.id());
+            reportViolation(
+                    GuaranteeViolation.MOVED,
+                    describeMessage(event.id()) + " is at " + describeLocation(event),
+                    event.id());
         }
         if (block.isSent(i)) {
             checkQueueOrder(event, block.kind(i), block, i, read);
         }
     }
 
-    private static String location(HistoryEvent event) {
+    private static String describeLocation(HistoryEvent event) {
         return event.queueKey() + "@" + event.offset();
     }
 
@@ -283,8 +296,8 @@ public final class ChaosHistoryChecker {
         long id = event.id();
         if (kind.isEnqueuedImmediately()) {
             if (block.endTimes[i] != 0 && read.latestSendStart > block.endTimes[i]) {
-                String description = text(id) + " follows a message that was sent after it was stored";
-                report(GuaranteeViolation.DISORDER, description, id);
+                String description = describeMessage(id) + " follows a message that was sent after it was stored";
+                reportViolation(GuaranteeViolation.DISORDER, description, id);
             }
             read.latestSendStart = Math.max(read.latestSendStart, block.startTimes[i]);
         }
@@ -292,22 +305,25 @@ public final class ChaosHistoryChecker {
             long key = kind.isFifo() ? table.messageGroup(id) : id >>> 32 << 32 | 0xffff_ffffL;
             if (kind.isFifo()
                     && queueByMessageGroup.merge(key, event.queueKey(), (known, now) -> known) != event.queueKey()) {
-                String description = text(id) + " is in another queue than others of its message group: ";
-                report(GuaranteeViolation.DISORDER, description + location(event), id);
+                String description = describeMessage(id) + " is in another queue than others of its message group: ";
+                reportViolation(GuaranteeViolation.DISORDER, description + describeLocation(event), id);
             }
-            Long before = read.highestIds.get(key);
+            Long before = read.highestMessageIds.get(key);
             if (before != null && before > id) {
                 // A send with an unknown outcome may legitimately be stored late. So report the reordering only if the
                 // send was acknowledged, or if the message is of the kind ORDERED, which must be in order in any case.
                 if (kind == ChaosMessageKind.ORDERED || block.outcome(i) == RecordedSendOutcome.STORED) {
-                    report(GuaranteeViolation.DISORDER, text(id) + " comes after number " + (int) (long) before, id);
+                    reportViolation(
+                            GuaranteeViolation.DISORDER,
+                            describeMessage(id) + " comes after number " + (int) (long) before,
+                            id);
                 }
                 return;
             }
             if (before != null && kind.isFifo()) {
                 consecutivePairs.add(new ConsecutivePair(before, id));
             }
-            read.highestIds.put(key, id);
+            read.highestMessageIds.put(key, id);
         }
     }
 
@@ -317,9 +333,9 @@ public final class ChaosHistoryChecker {
      */
     private void checkFifoOrder(long before, long id, Set<DeadLetter> deadLettered) {
         Block block = table.block(id);
-        int i = MessageHistoryTable.index(id);
+        int i = MessageHistoryTable.indexInBlock(id);
         Block blockBefore = table.block(before);
-        int indexBefore = MessageHistoryTable.index(before);
+        int indexBefore = MessageHistoryTable.indexInBlock(before);
         for (ChaosConsumerGroup group : GROUPS) {
             if (!group.topic().isFifo()
                     || block.deliveryCount(group, i) == 0
@@ -329,8 +345,8 @@ public final class ChaosHistoryChecker {
             int got = block.deliveriesOf(group.ordinal()).firstDeliveryTimes[i];
             int done = blockBefore.deliveriesOf(group.ordinal()).ackStartTimes[indexBefore];
             if (done == 0 || got < done) {
-                String description = text(id) + " was delivered to " + group.groupName() + " while " + text(before)
-                        + " was unacknowledged";
+                String description = describeMessage(id) + " was delivered to " + group.groupName() + " while "
+                        + describeMessage(before) + " was unacknowledged";
                 anomalies.add(GuaranteeViolation.OVERTAKEN, description, id, got - MessageHistoryTable.START_MILLIS);
             }
         }
@@ -343,10 +359,10 @@ public final class ChaosHistoryChecker {
             long sent,
             long stored,
             long failed,
-            long unknown,
+            long unknownOutcomes,
             long unknownButStored,
-            long delivered,
-            long again,
+            long deliveryCount,
+            long redeliveryCount,
             long messageGroups) {}
 
     /**
@@ -361,7 +377,7 @@ public final class ChaosHistoryChecker {
                 anomalies.add(GuaranteeViolation.SKIPPED, jump.description, -1, 0);
             }
         }
-        commits.check(anomalies, this::millis);
+        commits.check(anomalies, this::millisSinceRunStart);
         fifoChecker.check(table, anomalies);
         Set<DeadLetter> deadLettered = Set.copyOf(deadLetters);
         consecutivePairs.forEach(pair -> checkFifoOrder(pair.previousId, pair.id, deadLettered));
@@ -378,7 +394,7 @@ public final class ChaosHistoryChecker {
             }
         }
         FinalMessageChecker verdict = new FinalMessageChecker(table, trims, anomalies, groups, whole);
-        return verdict.totals(delivered, redelivered, queueByMessageGroup.size());
+        return verdict.totals(deliveryCount, redeliveryCount, queueByMessageGroup.size());
     }
 
     /**
@@ -388,15 +404,16 @@ public final class ChaosHistoryChecker {
      */
     private void checkDeadLetter(DeadLetter deadLetter) {
         Block block = table.block(deadLetter.id);
-        int i = MessageHistoryTable.index(deadLetter.id);
+        int i = MessageHistoryTable.indexInBlock(deadLetter.id);
         int times = block.deliveryCount(deadLetter.group, i);
         if (block.isSent(i)
                 && block.kind(i) != ChaosMessageKind.STUCK
                 && !trims.mayBeTrimmed(block, i)
-                && times + 1 < deadLetter.group.attempts()) {
-            report(
+                && times + 1 < deadLetter.group.deliveryAttemptsMax()) {
+            reportViolation(
                     GuaranteeViolation.LETTER_EARLY,
-                    text(deadLetter.id) + " of " + deadLetter.group.groupName() + ", worked on " + times + " times",
+                    describeMessage(deadLetter.id) + " of " + deadLetter.group.groupName() + ", worked on " + times
+                            + " times",
                     deadLetter.id);
         }
     }
@@ -437,7 +454,7 @@ public final class ChaosHistoryChecker {
     }
 
     public synchronized boolean wasDelivered(ChaosConsumerGroup group, long id) {
-        return table.block(id).deliveryCount(group, MessageHistoryTable.index(id)) > 0;
+        return table.block(id).deliveryCount(group, MessageHistoryTable.indexInBlock(id)) > 0;
     }
 
     /** Returns the number of messages that the consumer groups have yet to receive, summed over the groups. */
@@ -449,7 +466,7 @@ public final class ChaosHistoryChecker {
                     continue;
                 }
                 for (ChaosConsumerGroup group : groups) {
-                    if (!group.isReadInTheEnd()
+                    if (!group.isVerifiedFromOutputTopic()
                             && group.mustReceive(block.kind(i))
                             && block.deliveryCount(group, i) == 0) {
                         count[0]++;
@@ -474,16 +491,16 @@ public final class ChaosHistoryChecker {
     }
 
     /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
-    public synchronized long startMillis(long id) {
-        return table.startMillis(id);
+    public synchronized long sendStartMillis(long id) {
+        return table.sendStartMillis(id);
     }
 
-    private String text(long id) {
-        return table.text(id);
+    private String describeMessage(long id) {
+        return table.describeMessage(id);
     }
 
     /** Records a guarantee violation for a message, timestamped with the start of the message's send. */
-    private void report(GuaranteeViolation kind, String description, long id) {
-        anomalies.add(kind, description, id, startMillis(id));
+    private void reportViolation(GuaranteeViolation kind, String description, long id) {
+        anomalies.add(kind, description, id, sendStartMillis(id));
     }
 }

@@ -11,7 +11,7 @@ public enum ChaosTopic {
     /** A FIFO topic in which the first message of each message group is never acknowledged. */
     STUCK("chaos-stuck", 2);
 
-    private static final int KEYS_PER_TOPIC = 1000;
+    private static final int QUEUE_KEYS_PER_TOPIC = 1000;
 
     private final String topicName;
     private final int queues;
@@ -35,11 +35,11 @@ public enum ChaosTopic {
     }
 
     public int queueKey(int queue) {
-        return ordinal() * KEYS_PER_TOPIC + queue;
+        return ordinal() * QUEUE_KEYS_PER_TOPIC + queue;
     }
 
     /** Returns the key of a temporary topic's only queue. Keys are unique across all topics. */
     public static int temporaryQueueKey(int number) {
-        return values().length * KEYS_PER_TOPIC + number;
+        return values().length * QUEUE_KEYS_PER_TOPIC + number;
     }
 }

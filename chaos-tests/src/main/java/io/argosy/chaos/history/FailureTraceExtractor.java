@@ -27,11 +27,11 @@ public final class FailureTraceExtractor {
         Set<Long> wanted = Set.copyOf(ids);
         for (Path file : files) {
             try (HistoryEventReader facts = new HistoryEventReader(file)) {
-                facts.readNew(event -> {
+                facts.readNewEvents(event -> {
                     if (wanted.contains(event.id()) && isMessageEvent(event.kind())) {
                         List<String> lines = found.computeIfAbsent(event.id(), first -> new ArrayList<>());
                         if (lines.size() < EVENTS_MAX) {
-                            lines.add(event.text(baseNanos));
+                            lines.add(event.describe(baseNanos));
                         }
                     }
                 });

@@ -37,14 +37,14 @@ final class FifoExclusivityChecker {
     private static final long REDELIVERY_MIN_NANOS = 20 * SECOND;
 
     /** A failover shortens the leases of this period to 30 s, unless the client renews them (ADR 27). */
-    private static final long UNCONFIRMED_NANOS = 90 * SECOND;
+    private static final long UNCONFIRMED_LEASE_WINDOW_NANOS = 90 * SECOND;
 
     private static final Set<ChaosConsumerGroup> NON_RENEWING_GROUPS =
             Set.of(ChaosConsumerGroup.OFFICIAL_ORDERED, ChaosConsumerGroup.NODE_ORDERED);
 
     private record Span(long fromNanos, long toNanos) {}
 
-    private record Delivery(int group, long client, long id) {}
+    private record Delivery(int group, long clientId, long id) {}
 
     private record MessageGroupKey(int group, long messageGroup) {}
 
@@ -63,9 +63,9 @@ final class FifoExclusivityChecker {
     private final Map<Delivery, Deque<ProcessingSpan>> openSpans = new HashMap<>();
     private final Map<Long, Long> exitNanosByClient = new HashMap<>();
     private final Map<Long, List<Span>> pausesByClient = new HashMap<>();
-    private final List<Span> faults = new ArrayList<>();
+    private final List<Span> faultPeriods = new ArrayList<>();
     private final List<Long> electionNanos = new ArrayList<>();
-    private long closedNanos = Long.MAX_VALUE;
+    private long consumersStoppingNanos = Long.MAX_VALUE;
 
     void onDelivered(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
@@ -78,7 +78,7 @@ final class FifoExclusivityChecker {
      * Records that a consumer is about to acknowledge or nack a message. If the consumer holds several deliveries of the
      * message, its events do not show which one ended. The newest is assumed, because it has replaced the others.
      */
-    void ends(int group, long client, long id, long nowNanos) {
+    void onProcessingEnded(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
         Deque<ProcessingSpan> begun = openSpans.get(copy);
         if (begun != null) {
@@ -100,7 +100,7 @@ final class FifoExclusivityChecker {
 
     /** Records a period of leader or connection failure. Messages in flight during that period may be redelivered. */
     void onFaultPeriod(long fromNanos, long toNanos) {
-        faults.add(new Span(fromNanos, toNanos));
+        faultPeriods.add(new Span(fromNanos, toNanos));
     }
 
     void onLeaderChanged(long earliestNanos) {
@@ -108,14 +108,14 @@ final class FifoExclusivityChecker {
     }
 
     /** Records that consumers are shutting down. Later deliveries are not checked. */
-    void closed(long nowNanos) {
-        closedNanos = Math.min(closedNanos, nowNanos);
+    void onConsumersStopping(long nowNanos) {
+        consumersStoppingNanos = Math.min(consumersStoppingNanos, nowNanos);
     }
 
     void check(MessageHistoryTable table, AnomalyCollector anomalies) {
         Map<MessageGroupKey, List<ProcessingSpan>> lines = new HashMap<>();
         for (ProcessingSpan work : processingSpans) {
-            if (work.fromNanos < closedNanos && table.isFifo(work.delivery.id)) {
+            if (work.fromNanos < consumersStoppingNanos && table.isFifo(work.delivery.id)) {
                 lines.computeIfAbsent(
                                 new MessageGroupKey(work.delivery.group, table.messageGroup(work.delivery.id)),
                                 first -> new ArrayList<>())
@@ -134,10 +134,10 @@ final class FifoExclusivityChecker {
                 if (!mayRedeliver(work, next.fromNanos)) {
                     anomalies.add(
                             GuaranteeViolation.AT_ONCE,
-                            table.text(next.delivery.id) + " was delivered to "
+                            table.describeMessage(next.delivery.id) + " was delivered to "
                                     + ChaosConsumerGroup.values()[next.delivery.group].groupName()
-                                    + " in client " + next.delivery.client + " while client " + work.delivery.client
-                                    + " worked on " + table.text(work.delivery.id) + ", for "
+                                    + " in client " + next.delivery.clientId + " while client " + work.delivery.clientId
+                                    + " worked on " + table.describeMessage(work.delivery.id) + ", for "
                                     + (next.fromNanos - work.fromNanos) / 1_000_000 + " ms",
                             next.delivery.id,
                             next.fromNanos / 1_000_000);
@@ -156,21 +156,21 @@ final class FifoExclusivityChecker {
     }
 
     private long endNanos(ProcessingSpan work) {
-        return Math.min(work.toNanos, exitNanosByClient.getOrDefault(work.delivery.client, Long.MAX_VALUE));
+        return Math.min(work.toNanos, exitNanosByClient.getOrDefault(work.delivery.clientId, Long.MAX_VALUE));
     }
 
     /** Returns whether the broker was allowed to redeliver a message that a consumer was still processing. */
     private boolean mayRedeliver(ProcessingSpan work, long nowNanos) {
-        boolean gone = pausesByClient.getOrDefault(work.delivery.client, List.of()).stream()
+        boolean gone = pausesByClient.getOrDefault(work.delivery.clientId, List.of()).stream()
                 .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= LONG_PAUSE_NANOS
                         && span.toNanos > work.fromNanos
                         && span.fromNanos < nowNanos);
-        boolean wasOnItsWay =
-                faults.stream().anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
+        boolean wasOnItsWay = faultPeriods.stream()
+                .anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
         boolean leaseShortened = NON_RENEWING_GROUPS.contains(ChaosConsumerGroup.values()[work.delivery.group])
                 && electionNanos.stream()
                         .anyMatch(election -> election >= work.fromNanos
-                                && election - work.fromNanos <= UNCONFIRMED_NANOS
+                                && election - work.fromNanos <= UNCONFIRMED_LEASE_WINDOW_NANOS
                                 && nowNanos - election >= REDELIVERY_MIN_NANOS);
         return gone || leaseShortened || (wasOnItsWay && nowNanos - work.fromNanos >= REDELIVERY_MIN_NANOS);
     }

@@ -28,7 +28,7 @@ final class FinalMessageChecker {
         }
     }
 
-    private record ProducerAndKind(long producer, ChaosMessageKind kind) {}
+    private record ProducerAndKind(long producerId, ChaosMessageKind kind) {}
 
     private final MessageHistoryTable table;
     private final RetentionTrimTracker trims;
@@ -57,7 +57,7 @@ final class FinalMessageChecker {
         table.forEach((first, block) -> {
             for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {
                 if (block.isSent(i)) {
-                    count(first + i, block, i, check(first + i, block, i));
+                    countSendOutcome(first + i, block, i, check(first + i, block, i));
                 } else {
                     requireAbsent(first + i, block, i);
                 }
@@ -65,17 +65,17 @@ final class FinalMessageChecker {
         });
         kinds.forEach((kind, all) -> {
             if (!all.stored && all.toMillis - all.fromMillis > REJECTION_MILLIS_MAX) {
-                String description = "producer " + kind.producer + ", " + kind.kind + " from its";
-                add(GuaranteeViolation.REFUSED, description, all.firstId);
+                String description = "producer " + kind.producerId + ", " + kind.kind + " from its";
+                reportViolation(GuaranteeViolation.REFUSED, description, all.firstId);
             }
         });
     }
 
-    private void add(GuaranteeViolation anomaly, String what, long id) {
-        anomalies.add(anomaly, what, id, table.startMillis(id));
+    private void reportViolation(GuaranteeViolation anomaly, String what, long id) {
+        anomalies.add(anomaly, what, id, table.sendStartMillis(id));
     }
 
-    private void count(long id, Block block, int i, RecordedSendOutcome outcome) {
+    private void countSendOutcome(long id, Block block, int i, RecordedSendOutcome outcome) {
         sentCount++;
         outcomeCounts.merge(outcome, 1L, Long::sum);
         if ((outcome == RecordedSendOutcome.OPEN || outcome == RecordedSendOutcome.UNKNOWN)
@@ -98,7 +98,7 @@ final class FinalMessageChecker {
             seen |= block.deliveryCount(group, i) > 0;
         }
         if (seen) {
-            add(GuaranteeViolation.PHANTOM, table.text(id), id);
+            reportViolation(GuaranteeViolation.PHANTOM, table.describeMessage(id), id);
         }
     }
 
@@ -111,9 +111,9 @@ final class FinalMessageChecker {
         }
         boolean missing = allQueuesRead && block.copyCounts[i] == 0 && !trims.mayBeTrimmed(block, i);
         if (outcome == RecordedSendOutcome.STORED && missing) {
-            add(GuaranteeViolation.LOST, table.text(id), id);
+            reportViolation(GuaranteeViolation.LOST, table.describeMessage(id), id);
         } else if (outcome == RecordedSendOutcome.NEVER && block.copyCounts[i] > 0) {
-            add(GuaranteeViolation.ABORTED, table.text(id) + " is stored", id);
+            reportViolation(GuaranteeViolation.ABORTED, table.describeMessage(id) + " is stored", id);
         }
         boolean mustBeThere = outcome != RecordedSendOutcome.NEVER && block.mustBeDelivered(i);
         boolean anybody = false;
@@ -128,11 +128,12 @@ final class FinalMessageChecker {
                     && allQueuesRead
                     && group.mustReceive(kind)
                     && (block.copyCounts[i] > 0 || missing)) {
-                add(GuaranteeViolation.UNDELIVERED, table.text(id) + " to " + group.groupName(), id);
+                reportViolation(
+                        GuaranteeViolation.UNDELIVERED, table.describeMessage(id) + " to " + group.groupName(), id);
             }
         }
         if (anybody && missing && outcome != RecordedSendOutcome.STORED && outcome != RecordedSendOutcome.NEVER) {
-            add(GuaranteeViolation.VANISHED, table.text(id), id);
+            reportViolation(GuaranteeViolation.VANISHED, table.describeMessage(id), id);
         }
         boolean fails = (kind == ChaosMessageKind.FAILING && groups.contains(ChaosConsumerGroup.REFUSING))
                 || (kind == ChaosMessageKind.STUCK && groups.contains(ChaosConsumerGroup.STUCK));
@@ -147,22 +148,22 @@ final class FinalMessageChecker {
 
     private void checkDeadLetters(long id, Block block, int i, boolean missing) {
         if (block.deadLetters[i] > 1) {
-            add(GuaranteeViolation.LETTER_TWICE, table.text(id), id);
+            reportViolation(GuaranteeViolation.LETTER_TWICE, table.describeMessage(id), id);
         } else if (block.deadLetters[i] == 0 && (block.copyCounts[i] > 0 || missing)) {
-            add(GuaranteeViolation.LETTER_LOST, table.text(id), id);
+            reportViolation(GuaranteeViolation.LETTER_LOST, table.describeMessage(id), id);
         }
     }
 
     /** Checks that this message and the previous one of the same atomic send are both stored or both absent. */
     private void checkAtomicSend(long id, Block block, int i, boolean missing) {
         Block before = table.block(id - 1);
-        int at = MessageHistoryTable.index(id - 1);
+        int at = MessageHistoryTable.indexInBlock(id - 1);
         if (before.kinds[at] != block.kinds[i] || before.tags[at] != block.tags[i]) {
             return;
         }
         boolean missingBefore = allQueuesRead && before.copyCounts[at] == 0 && !trims.mayBeTrimmed(before, at);
         if ((missing && before.copyCounts[at] > 0) || (missingBefore && block.copyCounts[i] > 0)) {
-            add(GuaranteeViolation.TORN, table.text(id) + " and the one before it", id);
+            reportViolation(GuaranteeViolation.TORN, table.describeMessage(id) + " and the one before it", id);
         }
     }
 
@@ -170,9 +171,9 @@ final class FinalMessageChecker {
             long id, Block block, int i, ChaosConsumerGroup group, RecordedSendOutcome outcome, ChaosMessageKind kind) {
         GroupDeliveries seen = block.deliveriesOf(group.ordinal());
         long at = (long) seen.firstDeliveryTimes[i] - MessageHistoryTable.START_MILLIS;
-        String what = table.text(id) + " to " + group.groupName();
+        String what = table.describeMessage(id) + " to " + group.groupName();
         if (group == ChaosConsumerGroup.PROCESSING && seen.deliveryCounts[i] > 1) {
-            add(GuaranteeViolation.PROCESSED_TWICE, what, id);
+            reportViolation(GuaranteeViolation.PROCESSED_TWICE, what, id);
         }
         if (outcome == RecordedSendOutcome.NEVER) {
             anomalies.add(GuaranteeViolation.ABORTED, what, id, at);

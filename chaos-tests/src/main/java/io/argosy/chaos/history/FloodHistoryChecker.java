@@ -17,7 +17,7 @@ import java.util.TreeMap;
 public final class FloodHistoryChecker {
 
     /** The tolerance around a reserve, because a message takes more space in the log than its body. */
-    private static final double RESERVE_TOLERANCE = 0.2;
+    private static final double RESERVED_SPACE_TOLERANCE = 0.2;
 
     public record Position(int queue, long offset) {}
 
@@ -30,49 +30,51 @@ public final class FloodHistoryChecker {
         final Map<Integer, Long> highestOffsets = new HashMap<>();
     }
 
-    private final Map<String, Long> reserves;
+    private final Map<String, Long> reservedBytesByTopic;
     private final Map<Long, StoredMessage> messages = new TreeMap<>();
-    private final Map<String, Long> bodyBytes = new HashMap<>();
+    private final Map<String, Long> bodyBytesByTopic = new HashMap<>();
     private final Map<Subscription, Progress> subscriptions = new HashMap<>();
-    private final Set<String> topicsAtReserveLimit = new HashSet<>();
+    private final Set<String> topicsWithFullReservedSpace = new HashSet<>();
     private final AnomalyCollector anomalies = new AnomalyCollector();
     private long redeliveries;
 
-    /** @param reserves the reserve in bytes of each topic with {@code --when-full refuse} */
-    public FloodHistoryChecker(Map<String, Long> reserves) {
-        this.reserves = Map.copyOf(reserves);
+    /** @param reservedBytesByTopic the reserve in bytes of each topic with {@code --when-full refuse} */
+    public FloodHistoryChecker(Map<String, Long> reservedBytesByTopic) {
+        this.reservedBytesByTopic = Map.copyOf(reservedBytesByTopic);
     }
 
     public AnomalyCollector anomalies() {
         return anomalies;
     }
 
-    private void report(GuaranteeViolation kind, String what, long id) {
+    private void reportViolation(GuaranteeViolation kind, String what, long id) {
         anomalies.add(kind, what, id, 0);
     }
 
     /** Records that a send to a quiet topic was acknowledged. */
     public synchronized void onAcknowledged(String topic, long id, int sizeBytes, Position position) {
         messages.put(id, new StoredMessage(topic, position));
-        long bytes = bodyBytes.merge(topic, (long) sizeBytes, Long::sum);
-        if (reserves.containsKey(topic) && bytes > (1 + RESERVE_TOLERANCE) * reserves.get(topic)) {
-            report(GuaranteeViolation.OVER_RESERVE, topic + " has accepted " + bytes + " bytes", id);
+        long bytes = bodyBytesByTopic.merge(topic, (long) sizeBytes, Long::sum);
+        if (reservedBytesByTopic.containsKey(topic)
+                && bytes > (1 + RESERVED_SPACE_TOLERANCE) * reservedBytesByTopic.get(topic)) {
+            reportViolation(GuaranteeViolation.OVER_RESERVE, topic + " has accepted " + bytes + " bytes", id);
         }
     }
 
     /** Records that the broker rejected a send for lack of space. Only a topic that has filled its reserve may see that. */
     public synchronized void onRejected(String topic, String reason) {
-        long bytes = bodyBytes.getOrDefault(topic, 0L);
-        if (reserves.containsKey(topic) && bytes >= (1 - RESERVE_TOLERANCE) * reserves.get(topic)) {
-            topicsAtReserveLimit.add(topic);
+        long bytes = bodyBytesByTopic.getOrDefault(topic, 0L);
+        if (reservedBytesByTopic.containsKey(topic)
+                && bytes >= (1 - RESERVED_SPACE_TOLERANCE) * reservedBytesByTopic.get(topic)) {
+            topicsWithFullReservedSpace.add(topic);
         } else {
-            report(GuaranteeViolation.BLOCKED, "a send to " + topic + ": " + reason, -1);
+            reportViolation(GuaranteeViolation.BLOCKED, "a send to " + topic + ": " + reason, -1);
         }
     }
 
     /** Returns whether a send to the topic was rejected because its reserve was full. */
-    public synchronized boolean hasReachedReserve(String topic) {
-        return topicsAtReserveLimit.contains(topic);
+    public synchronized boolean hasFilledReservedSpace(String topic) {
+        return topicsWithFullReservedSpace.contains(topic);
     }
 
     /**
@@ -81,22 +83,23 @@ public final class FloodHistoryChecker {
      * @param position the position that the client reports, or empty if its API does not
      * @param firstAttempt false if the broker had delivered the message before, which excuses a change of order
      */
-    public synchronized void received(
+    public synchronized void onReceived(
             Subscription subscription, byte[] body, Optional<Position> position, boolean firstAttempt) {
         OptionalLong parsed = TestMessageBody.id(body);
         if (parsed.isEmpty()) {
-            report(GuaranteeViolation.CORRUPT, "a message to " + subscription.group, -1);
+            reportViolation(GuaranteeViolation.CORRUPT, "a message to " + subscription.group, -1);
             return;
         }
         long id = parsed.getAsLong();
         String what = "message " + id + " to " + subscription.group;
         StoredMessage stored = messages.get(id);
         if (stored == null || !stored.topic.equals(subscription.topic)) {
-            report(GuaranteeViolation.PHANTOM, what, id);
+            reportViolation(GuaranteeViolation.PHANTOM, what, id);
             return;
         }
         if (position.isPresent() && !position.get().equals(stored.position)) {
-            report(GuaranteeViolation.MOVED, what + " has " + position.get() + " instead of " + stored.position, id);
+            reportViolation(
+                    GuaranteeViolation.MOVED, what + " has " + position.get() + " instead of " + stored.position, id);
         }
         Progress progress = progress(subscription);
         if (!progress.receivedIds.add(id)) {
@@ -105,7 +108,8 @@ public final class FloodHistoryChecker {
         }
         long highest = progress.highestOffsets.merge(stored.position.queue, stored.position.offset, Math::max);
         if (firstAttempt && stored.position.offset < highest) {
-            report(GuaranteeViolation.DISORDER, what + " with " + stored.position + " follows offset " + highest, id);
+            reportViolation(
+                    GuaranteeViolation.DISORDER, what + " with " + stored.position + " follows offset " + highest, id);
         }
     }
 
@@ -126,8 +130,8 @@ public final class FloodHistoryChecker {
     /** Reports the messages that the consumer group has not received, although it had enough time. */
     public synchronized void onConsumerFinished(Subscription subscription) {
         missingIds(subscription)
-                .forEach(id ->
-                        report(GuaranteeViolation.UNDELIVERED, "message " + id + " to " + subscription.group, id));
+                .forEach(id -> reportViolation(
+                        GuaranteeViolation.UNDELIVERED, "message " + id + " to " + subscription.group, id));
     }
 
     public synchronized long acknowledgedCount() {

@@ -5,18 +5,25 @@ import java.util.Locale;
 /**
  * An event that a client performed or observed. The factory methods show which fields each kind uses.
  *
- * @param groupOrKind the ordinal of a {@link ChaosMessageKind} or a {@link ChaosConsumerGroup}
+ * @param groupOrMessageKindOrdinal the ordinal of a {@link ChaosMessageKind} or a {@link ChaosConsumerGroup}
  * @param queueKey the run-wide queue number, or a negative number if unknown
  * @param id the message ID
  * @param offset the queue offset; for {@link Kind#SENT}, the number of the message group or atomic send; for a
  *     consumer's events, the client number
  * @param startNanos when the request started
  * @param endedNanos when the request completed
- * @param millis the wall-clock time
+ * @param wallClockMillis the wall-clock time
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public record HistoryEvent(
-        Kind kind, int groupOrKind, int queueKey, long id, long offset, long startNanos, long endedNanos, long millis) {
+        Kind kind,
+        int groupOrMessageKindOrdinal,
+        int queueKey,
+        long id,
+        long offset,
+        long startNanos,
+        long endedNanos,
+        long wallClockMillis) {
 
     /** The type of an event. See the factory methods of {@link HistoryEvent}. */
     public enum Kind {
@@ -76,17 +83,17 @@ public record HistoryEvent(
     }
 
     /** Records a send with an unknown outcome. The message may or may not be stored. */
-    public static HistoryEvent sendUnknown(long id, long nowNanos) {
+    public static HistoryEvent sendOutcomeUnknown(long id, long nowNanos) {
         return ofMessage(Kind.UNKNOWN, id, 0, nowNanos);
     }
 
     /** Records a recall with an unknown outcome. The delayed message may or may not be delivered. */
-    public static HistoryEvent recallUnknown(long id, long nowNanos) {
+    public static HistoryEvent recallOutcomeUnknown(long id, long nowNanos) {
         return ofMessage(Kind.UNSURE, id, 0, nowNanos);
     }
 
     /** Records the start of a transaction commit, from which on the message may be delivered. */
-    public static HistoryEvent committing(long id, long nowNanos) {
+    public static HistoryEvent transactionCommitStarted(long id, long nowNanos) {
         return ofMessage(Kind.ENDING, id, nowNanos, 0);
     }
 
@@ -113,13 +120,14 @@ public record HistoryEvent(
     }
 
     /** Records that a consumer is about to nack the message, or that an operator has taken it from the consumer. */
-    public static HistoryEvent failed(ChaosConsumerGroup group, long id, long nowNanos) {
+    public static HistoryEvent processingFailed(ChaosConsumerGroup group, long id, long nowNanos) {
         return new HistoryEvent(Kind.FAILED, group.ordinal(), -1, id, -1, nowNanos, 0, 0);
     }
 
     /** Returns a copy of this event that is attributed to the given client process. */
     public HistoryEvent withClient(long client) {
-        return new HistoryEvent(kind, groupOrKind, queueKey, id, client, startNanos, endedNanos, millis);
+        return new HistoryEvent(
+                kind, groupOrMessageKindOrdinal, queueKey, id, client, startNanos, endedNanos, wallClockMillis);
     }
 
     private boolean isConsumerEvent() {
@@ -140,12 +148,12 @@ public record HistoryEvent(
     }
 
     /** Records an offset commit that the broker has confirmed. */
-    public static HistoryEvent committed(ChaosConsumerGroup group, int queueKey, long offset, long nowNanos) {
+    public static HistoryEvent offsetCommitted(ChaosConsumerGroup group, int queueKey, long offset, long nowNanos) {
         return new HistoryEvent(Kind.COMMITTED, group.ordinal(), queueKey, -1, offset, 0, nowNanos, 0);
     }
 
     /** Records the offset at which the broker told a consumer group to resume. */
-    public static HistoryEvent resumed(ChaosConsumerGroup group, int queueKey, long offset, long askedNanos) {
+    public static HistoryEvent resumedAtOffset(ChaosConsumerGroup group, int queueKey, long offset, long askedNanos) {
         return new HistoryEvent(Kind.RESUMED, group.ordinal(), queueKey, -1, offset, askedNanos, 0, 0);
     }
 
@@ -167,13 +175,15 @@ public record HistoryEvent(
     }
 
     /** Formats this event for the report, with times relative to the start of the run. */
-    String text(long baseNanos) {
+    String describe(long baseNanos) {
         StringBuilder text = new StringBuilder(kind.name().toLowerCase(Locale.ROOT));
         if (kind == Kind.SENT) {
             text.append(' ')
-                    .append(ChaosMessageKind.values()[groupOrKind].name().toLowerCase(Locale.ROOT));
+                    .append(ChaosMessageKind.values()[groupOrMessageKindOrdinal]
+                            .name()
+                            .toLowerCase(Locale.ROOT));
         } else if (isConsumerEvent()) {
-            text.append(" by ").append(ChaosConsumerGroup.values()[groupOrKind].groupName());
+            text.append(" by ").append(ChaosConsumerGroup.values()[groupOrMessageKindOrdinal].groupName());
             if (offset >= 0) {
                 text.append(" in client ").append(offset);
             }

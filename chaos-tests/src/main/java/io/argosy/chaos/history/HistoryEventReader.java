@@ -31,7 +31,7 @@ public final class HistoryEventReader implements Closeable {
     }
 
     /** Passes all events written since the previous call to {@code target}, without waiting for more. */
-    public void readNew(Consumer<HistoryEvent> target) {
+    public void readNewEvents(Consumer<HistoryEvent> target) {
         for (Optional<HistoryEvent> fact = next(); fact.isPresent(); fact = next()) {
             target.accept(fact.get());
         }

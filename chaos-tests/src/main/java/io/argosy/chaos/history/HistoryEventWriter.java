@@ -20,7 +20,7 @@ import java.util.Locale;
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public final class HistoryEventWriter implements Closeable {
 
-    /** One 8-byte word for {@code kind}, {@code groupOrKind} and {@code queueKey}, and one for each other field. */
+    /** One 8-byte word for {@code kind}, {@code groupOrMessageKindOrdinal} and {@code queueKey}, and one for each other field. */
     static final int EVENT_BYTES = 48;
 
     /** The size of the chunks in which the file is extended and mapped. */
@@ -53,11 +53,11 @@ public final class HistoryEventWriter implements Closeable {
         chunk.putLong(position + 16, event.offset());
         chunk.putLong(position + 24, event.startNanos());
         chunk.putLong(position + 32, event.endedNanos());
-        chunk.putLong(position + 40, event.millis());
+        chunk.putLong(position + 40, event.wallClockMillis());
         // Write the event's first 8 bytes last, with release semantics. The reading process treats the event as
         // complete once those bytes are nonzero.
         long head = (long) event.kind().ordinal() << 56
-                | (long) event.groupOrKind() << 48
+                | (long) event.groupOrMessageKindOrdinal() << 48
                 | (event.queueKey() & 0xffff_ffffL);
         LONG_VIEW.setRelease(chunk, position, head);
         position += EVENT_BYTES;

@@ -112,7 +112,7 @@ final class MessageHistoryTable {
         return id >= 0 && id >>> 32 < PRODUCERS_MAX && (int) id >= 0 && (int) id < SEQUENCE_MAX;
     }
 
-    static int index(long id) {
+    static int indexInBlock(long id) {
         return (int) id % BLOCK_SIZE;
     }
 
@@ -126,20 +126,20 @@ final class MessageHistoryTable {
     }
 
     /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
-    long startMillis(long id) {
-        int startTimes = block(id).startTimes[index(id)];
+    long sendStartMillis(long id) {
+        int startTimes = block(id).startTimes[indexInBlock(id)];
         return startTimes == 0 ? 0 : startTimes - START_MILLIS;
     }
 
     /** Returns whether the message was sent with a message group. */
     boolean isFifo(long id) {
         Block block = block(id);
-        return block.isSent(index(id)) && block.kind(index(id)).isFifo();
+        return block.isSent(indexInBlock(id)) && block.kind(indexInBlock(id)).isFifo();
     }
 
     /** Returns a run-wide unique key for the message group of a FIFO message. */
     long messageGroup(long id) {
-        return id >>> 32 << 32 | block(id).tags[index(id)];
+        return id >>> 32 << 32 | block(id).tags[indexInBlock(id)];
     }
 
     /** Passes each block and the ID of its first message to {@code target}, in producer order. */
@@ -152,9 +152,9 @@ final class MessageHistoryTable {
         }
     }
 
-    String text(long id) {
+    String describeMessage(long id) {
         Block block = block(id);
-        int i = index(id);
+        int i = indexInBlock(id);
         String place =
                 block.queueKeys[i] == 0 ? "" : ", acknowledged at " + (block.queueKeys[i] - 1) + "@" + block.offsets[i];
         return "message " + (int) id + " of producer " + (id >>> 32) + place;

@@ -16,14 +16,14 @@ final class OffsetCommitChecker {
 
     private static final class OffsetHistory {
         private final List<TimedOffset> commits = new ArrayList<>();
-        private final List<TimedOffset> resumes = new ArrayList<>();
+        private final List<TimedOffset> resumeOffsets = new ArrayList<>();
     }
 
-    private final Map<GroupQueue, OffsetHistory> progress = new HashMap<>();
+    private final Map<GroupQueue, OffsetHistory> historyByGroupQueue = new HashMap<>();
 
     private OffsetHistory historyOf(HistoryEvent event) {
-        return progress.computeIfAbsent(
-                new GroupQueue(event.groupOrKind(), event.queueKey()), first -> new OffsetHistory());
+        return historyByGroupQueue.computeIfAbsent(
+                new GroupQueue(event.groupOrMessageKindOrdinal(), event.queueKey()), first -> new OffsetHistory());
     }
 
     void onCommitted(HistoryEvent event) {
@@ -31,13 +31,13 @@ final class OffsetCommitChecker {
     }
 
     void onResumed(HistoryEvent event) {
-        historyOf(event).resumes.add(new TimedOffset(event.startNanos(), event.offset()));
+        historyOf(event).resumeOffsets.add(new TimedOffset(event.startNanos(), event.offset()));
     }
 
     /** @param millis converts a {@code nanoTime} value to milliseconds since the start of the run */
     void check(AnomalyCollector anomalies, LongUnaryOperator millis) {
-        progress.forEach((line, known) -> {
-            for (TimedOffset resume : known.resumes) {
+        historyByGroupQueue.forEach((line, known) -> {
+            for (TimedOffset resume : known.resumeOffsets) {
                 long committed = known.commits.stream()
                         .filter(commit -> commit.atNanos - resume.atNanos < 0)
                         .mapToLong(TimedOffset::offset)

@@ -29,9 +29,9 @@ public final class ClusterLinkProxies implements AutoCloseable {
 
     private final Path linksFile;
     private final IntUnaryOperator clientPort;
-    private final Map<DirectedLink, FaultProxy> peers =
+    private final Map<DirectedLink, FaultProxy> peerProxies =
             new TreeMap<>(Comparator.comparingInt(DirectedLink::from).thenComparingInt(DirectedLink::to));
-    private final Map<Integer, FaultProxy> clients = new TreeMap<>();
+    private final Map<Integer, FaultProxy> clientProxies = new TreeMap<>();
 
     /**
      * @param linksFile the file from which {@code cluster.sh} reads the proxy ports
@@ -41,42 +41,43 @@ public final class ClusterLinkProxies implements AutoCloseable {
         this.linksFile = linksFile;
         this.clientPort = clientPort;
         for (int to = 1; to <= replicas; to++) {
-            clients.put(to, new FaultProxy(clientPort.applyAsInt(to)));
+            clientProxies.put(to, new FaultProxy(clientPort.applyAsInt(to)));
             for (int from = 1; from <= replicas; from++) {
                 if (from != to) {
-                    peers.put(new DirectedLink(from, to), new FaultProxy(clientPort.applyAsInt(to) + 1));
+                    peerProxies.put(new DirectedLink(from, to), new FaultProxy(clientPort.applyAsInt(to) + 1));
                 }
             }
         }
-        save();
+        writeLinksFile();
     }
 
     /** Creates the proxies for a new replica. Call this before starting the replica. */
     public void add(int replica) {
-        for (int other : clients.keySet()) {
-            peers.put(new DirectedLink(replica, other), new FaultProxy(clientPort.applyAsInt(other) + 1));
+        for (int other : clientProxies.keySet()) {
+            peerProxies.put(new DirectedLink(replica, other), new FaultProxy(clientPort.applyAsInt(other) + 1));
         }
-        clients.put(replica, new FaultProxy(clientPort.applyAsInt(replica)));
-        peers.put(new DirectedLink(ANY_EXISTING_REPLICA, replica), new FaultProxy(clientPort.applyAsInt(replica) + 1));
-        save();
+        clientProxies.put(replica, new FaultProxy(clientPort.applyAsInt(replica)));
+        peerProxies.put(
+                new DirectedLink(ANY_EXISTING_REPLICA, replica), new FaultProxy(clientPort.applyAsInt(replica) + 1));
+        writeLinksFile();
     }
 
     public void remove(int replica) {
-        peers.entrySet().removeIf(link -> {
+        peerProxies.entrySet().removeIf(link -> {
             boolean ends = link.getKey().from == replica || link.getKey().to == replica;
             if (ends) {
                 link.getValue().close();
             }
             return ends;
         });
-        Optional.ofNullable(clients.remove(replica)).ifPresent(FaultProxy::close);
-        save();
+        Optional.ofNullable(clientProxies.remove(replica)).ifPresent(FaultProxy::close);
+        writeLinksFile();
     }
 
-    private void save() {
+    private void writeLinksFile() {
         List<String> lines = new ArrayList<>();
-        clients.forEach((replica, link) -> lines.add("client " + replica + " " + link.port()));
-        peers.forEach((pair, link) -> lines.add("peer " + pair.from + " " + pair.to + " " + link.port()));
+        clientProxies.forEach((replica, link) -> lines.add("client " + replica + " " + link.port()));
+        peerProxies.forEach((pair, link) -> lines.add("peer " + pair.from + " " + pair.to + " " + link.port()));
         try {
             Files.createDirectories(linksFile.toAbsolutePath().getParent());
             Files.write(linksFile, lines);
@@ -86,8 +87,8 @@ public final class ClusterLinkProxies implements AutoCloseable {
     }
 
     private FaultProxy link(int from, int to) {
-        return Optional.ofNullable(peers.get(new DirectedLink(from, to)))
-                .or(() -> Optional.ofNullable(peers.get(new DirectedLink(ANY_EXISTING_REPLICA, to))))
+        return Optional.ofNullable(peerProxies.get(new DirectedLink(from, to)))
+                .or(() -> Optional.ofNullable(peerProxies.get(new DirectedLink(ANY_EXISTING_REPLICA, to))))
                 .orElseThrow(() -> new IllegalArgumentException("no link from " + from + " to " + to));
     }
 
@@ -100,48 +101,52 @@ public final class ClusterLinkProxies implements AutoCloseable {
     }
 
     /** Returns the directions that carry bytes from all other replicas to this one. */
-    public List<FaultProxy.Direction> toReplica(int replica) {
+    public List<FaultProxy.Direction> directionsToReplica(int replica) {
         return otherReplicas(replica)
                 .flatMap(other -> directionsBetween(other, replica).stream())
                 .toList();
     }
 
     /** Returns the directions that carry bytes from this replica to all others. */
-    public List<FaultProxy.Direction> fromReplica(int replica) {
+    public List<FaultProxy.Direction> directionsFromReplica(int replica) {
         return otherReplicas(replica)
                 .flatMap(other -> directionsBetween(replica, other).stream())
                 .toList();
     }
 
     private Stream<Integer> otherReplicas(int replica) {
-        return clients.keySet().stream().filter(other -> other != replica);
+        return clientProxies.keySet().stream().filter(other -> other != replica);
     }
 
     /** Returns both directions of all links between clients and replicas. */
     public List<FaultProxy.Direction> clientDirections() {
-        return clients.values().stream()
+        return clientProxies.values().stream()
                 .flatMap(link -> Stream.of(link.upstream(), link.downstream()))
                 .toList();
     }
 
     /** Calls {@link FaultProxy#setRejecting} on the proxy for a replica's client connections. */
     public long rejectClients(int replica, boolean on) {
-        return Optional.ofNullable(clients.get(replica)).orElseThrow().setRejecting(on);
+        return Optional.ofNullable(clientProxies.get(replica)).orElseThrow().setRejecting(on);
     }
 
     /** Resets all client connections and returns their number. */
-    public int resetClients() {
-        return clients.values().stream().mapToInt(FaultProxy::reset).sum();
+    public int resetClientConnections() {
+        return clientProxies.values().stream()
+                .mapToInt(FaultProxy::resetConnections)
+                .sum();
     }
 
     /** Resets all connections between replicas and returns their number. */
-    public int resetPeers() {
-        return peers.values().stream().mapToInt(FaultProxy::reset).sum();
+    public int resetPeerConnections() {
+        return peerProxies.values().stream()
+                .mapToInt(FaultProxy::resetConnections)
+                .sum();
     }
 
     @Override
     public void close() {
-        peers.values().forEach(FaultProxy::close);
-        clients.values().forEach(FaultProxy::close);
+        peerProxies.values().forEach(FaultProxy::close);
+        clientProxies.values().forEach(FaultProxy::close);
     }
 }

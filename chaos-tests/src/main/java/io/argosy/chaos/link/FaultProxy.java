@@ -146,7 +146,7 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     /** Resets all connections and returns their number. */
-    public int reset() {
+    public int resetConnections() {
         int count = 0;
         for (Socket socket : openSockets) {
             count++;
@@ -235,6 +235,6 @@ public final class FaultProxy implements AutoCloseable {
         }
         upstream.close();
         downstream.close();
-        reset();
+        resetConnections();
     }
 }

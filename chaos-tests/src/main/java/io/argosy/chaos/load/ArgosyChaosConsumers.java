@@ -33,12 +33,12 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(15);
     private static final long RETRY_MILLIS = 50;
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
-    private static final long COMMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long SEEK_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long COMMIT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long SEEK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ArgosyClient client;
     private final DeliveryEventRecorder recorder;
-    private final long reader;
+    private final long readerId;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<PushConsumer> pushConsumers = new ArrayList<>();
     private volatile boolean closed;
@@ -55,7 +55,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
             Set<ChaosConsumerGroup> groups) {
         this.client = client;
         this.recorder = recorder;
-        this.reader = process;
+        this.readerId = process;
         for (ChaosConsumerGroup group : groups) {
             Random random = new Random(seed ^ group.groupName().hashCode());
             switch (group) {
@@ -63,9 +63,9 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                 case PUSHED -> startPushConsumer(group, 20, random);
                 case ORDERED -> startPushConsumer(group, 50, random);
                 case REFUSING -> startPushConsumer(group, 1, random);
-                case SHARED -> start(this::startSubscriber);
+                case SHARED -> start(this::startSubscribingPullConsumer);
                 case SEEKING -> start(() -> runSeekingConsumer(random));
-                case PROCESSING -> start(() -> process(random));
+                case PROCESSING -> start(() -> runAtomicAckConsumer(random));
                 case OFFICIAL, OFFICIAL_ORDERED, OFFICIAL_SIMPLE, NODE_ORDERED, NODE_SIMPLE, STUCK -> {}
             }
         }
@@ -90,7 +90,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                     OptionalLong id = recorder.recordDelivery(group, message.body(), 0);
                     synchronized (random) {
                         if (random.nextInt(failsOf) == 0) {
-                            id.ifPresent(known -> recorder.failed(group, known));
+                            id.ifPresent(known -> recorder.recordProcessingFailure(group, known));
                             return ConsumeResult.FAILURE;
                         }
                     }
@@ -145,11 +145,11 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    private void process(Random random) {
+    private void runAtomicAckConsumer(Random random) {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.PROCESSING)) {
-            repeatUntilClosed(() ->
-                    consumer.receive(8, INVISIBLE_DURATION).forEach(message -> process(producer, message, random)));
+            repeatUntilClosed(() -> consumer.receive(8, INVISIBLE_DURATION)
+                    .forEach(message -> ackAndForwardAtomically(producer, message, random)));
         }
     }
 
@@ -157,7 +157,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      * Acknowledges a message and sends a copy to the results topic in one atomic operation. Occasionally sleeps first,
      * until the broker may redeliver the message, so that two consumers compete to process it.
      */
-    private static void process(Producer producer, ReceivedMessage message, Random random) {
+    private static void ackAndForwardAtomically(Producer producer, ReceivedMessage message, Random random) {
         if (random.nextInt(500) == 0) {
             LockSupport.parkNanos(INVISIBLE_DURATION.toNanos());
         }
@@ -178,7 +178,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
 
     private void recordReceived(ChaosConsumerGroup group, List<ReceivedMessage> messages) {
         for (ReceivedMessage message : messages) {
-            recorder.add(HistoryEvent.polled(group, reader, queueKey(message.queue()), message.queueOffset()));
+            recorder.add(HistoryEvent.polled(group, readerId, queueKey(message.queue()), message.queueOffset()));
             recorder.recordDelivery(group, message.body(), 0);
         }
     }
@@ -191,13 +191,14 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         public void assigned(Set<QueueRef> queues) {
             for (QueueRef queue : queues) {
                 long offset = consumer[0].position(queue);
-                recorder.add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, queueKey(queue), offset, requestedNanos));
-                recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SHARED, reader, queueKey(queue), offset));
+                recorder.add(HistoryEvent.resumedAtOffset(
+                        ChaosConsumerGroup.SHARED, queueKey(queue), offset, requestedNanos));
+                recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SHARED, readerId, queueKey(queue), offset));
             }
         }
     }
 
-    private void startSubscriber() {
+    private void startSubscribingPullConsumer() {
         AssignmentRecorder resuming = new AssignmentRecorder();
         try (PullConsumer consumer = client.pullConsumer(ChaosConsumerGroup.SHARED.groupName())
                 .rebalanceListener(resuming)
@@ -218,7 +219,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                     resuming.requestedNanos = polledNanos;
                     polledNanos = System.nanoTime();
                     recordReceived(ChaosConsumerGroup.SHARED, consumer.poll(POLL_TIMEOUT));
-                    if (System.nanoTime() - committedNanos > COMMIT_NANOS) {
+                    if (System.nanoTime() - committedNanos > COMMIT_INTERVAL_NANOS) {
                         committedNanos = System.nanoTime();
                         commit(consumer);
                     }
@@ -234,7 +235,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         for (QueueRef queue : consumer.assigned()) {
             long offset = consumer.position(queue);
             consumer.commit(queue, offset);
-            recorder.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, queueKey(queue), offset, System.nanoTime()));
+            recorder.add(HistoryEvent.offsetCommitted(
+                    ChaosConsumerGroup.SHARED, queueKey(queue), offset, System.nanoTime()));
         }
     }
 
@@ -250,7 +252,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                             assignOrSeek(consumer, queue, consumer.endOffset(queue), true);
                         }
                     }
-                    if (System.nanoTime() - soughtNanos > SEEK_NANOS) {
+                    if (System.nanoTime() - soughtNanos > SEEK_INTERVAL_NANOS) {
                         soughtNanos = System.nanoTime();
                         QueueRef queue = List.copyOf(consumer.assigned())
                                 .get(random.nextInt(consumer.assigned().size()));
@@ -272,7 +274,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         } else {
             consumer.seek(queue, offset);
         }
-        recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, reader, queueKey(queue), offset));
+        recorder.add(HistoryEvent.readStarted(ChaosConsumerGroup.SEEKING, readerId, queueKey(queue), offset));
     }
 
     @Override

@@ -81,7 +81,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> sendFailing(byte[] body) {
+    public CompletableFuture<StoredLocation> sendMessageThatConsumersFail(byte[] body) {
         return send(ChaosTopic.FAILING, Message.of(ChaosTopic.FAILING.topicName(), body));
     }
 
@@ -95,7 +95,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<OpenTransaction> sendHalf(byte[] body) {
+    public CompletableFuture<OpenTransaction> sendHalfMessage(byte[] body) {
         return producer.sendInTransactionAsync(Message.of(ChaosTopic.MAIN.topicName(), body))
                 .thenApply(transaction -> commit -> commit ? transaction.commitAsync() : transaction.rollbackAsync());
     }

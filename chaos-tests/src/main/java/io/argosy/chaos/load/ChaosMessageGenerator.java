@@ -23,57 +23,57 @@ import java.util.function.Consumer;
 final class ChaosMessageGenerator implements AutoCloseable {
 
     /** The message groups in use at a time. They are few, so that messages queue up within each. */
-    private static final int GROUPS = 40;
+    private static final int ACTIVE_MESSAGE_GROUPS = 40;
 
     /**
      * The approximate number of messages sent to one FIFO message group (ordering key) before the generator moves on to
-     * a new key. This applies only if the test uses more than {@code GROUPS} keys in total.
+     * a new key. This applies only if the test uses more than {@code ACTIVE_MESSAGE_GROUPS} keys in total.
      */
-    private static final int MESSAGES_OF_GROUP = 6;
+    private static final int MESSAGES_PER_GROUP = 6;
 
     private static final int DELAY_MILLIS_MAX = 5_000;
     private static final int ATOMIC_MESSAGES_MAX = 4;
     private static final long SETTLE_SECONDS = 120;
 
     private final ChaosProducer client;
-    private final int producer;
+    private final int producerId;
     private final HistoryEventWriter history;
     private final Random random;
-    private final List<ChaosMessageKind> kindMix;
+    private final List<ChaosMessageKind> weightedKinds;
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     /**
      * The FIFO message groups that have a send in flight. The generator sends nothing more to such a group until that
      * send completes, so that the expected order of the group's messages is known.
      */
-    private final Set<Integer> busyGroups = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> busyMessageGroups = ConcurrentHashMap.newKeySet();
     /** Lets shutdown wait for the sends in flight. The initial party is the generator itself. */
     private final Phaser inFlightSends = new Phaser(1);
 
     private final int messageGroups;
 
     private int nextSequence;
-    private int sequences;
+    private int fifoSendCount;
     private volatile boolean paused;
 
     /**
-     * @param producer the producer number, unique within the run
+     * @param producerId the producer number, unique within the run
      * @param wanted the message kinds to send, as far as the client supports them
      * @param rate the number of messages per second
      * @param messageGroups the total number of message groups
      */
     ChaosMessageGenerator(
             ChaosProducer client,
-            int producer,
+            int producerId,
             HistoryEventWriter history,
             Random random,
             Set<ChaosMessageKind> wanted,
             int rate,
             int messageGroups) {
         this.client = client;
-        this.producer = producer;
+        this.producerId = producerId;
         this.history = history;
         this.random = random;
-        this.kindMix = mix(client.supportedKinds(), wanted);
+        this.weightedKinds = weightedMessageKinds(client.supportedKinds(), wanted);
         this.messageGroups = messageGroups;
         var unused = scheduler.scheduleAtFixedRate(
                 this::sendOrHalt, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
@@ -83,7 +83,8 @@ final class ChaosMessageGenerator implements AutoCloseable {
      * Returns a list from which the kind of each message is drawn at random. Each kind is repeated in proportion to its
      * share of the traffic, and ordinary messages fill the list up to 100 entries.
      */
-    private static List<ChaosMessageKind> mix(Set<ChaosMessageKind> possible, Set<ChaosMessageKind> wanted) {
+    private static List<ChaosMessageKind> weightedMessageKinds(
+            Set<ChaosMessageKind> possible, Set<ChaosMessageKind> wanted) {
         if (wanted.size() == 1) {
             return List.copyOf(wanted);
         }
@@ -119,32 +120,33 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     private void send() {
-        ChaosMessageKind kind = kindMix.get(random.nextInt(kindMix.size()));
+        ChaosMessageKind kind = weightedKinds.get(random.nextInt(weightedKinds.size()));
         int size = 20 + random.nextInt(random.nextInt(50) == 0 ? 100_000 : 1_000);
         switch (kind) {
             case ORDERED, PLAIN -> {
                 long id = startSend(kind, 0, 0);
                 trackStored(
                         id,
-                        client.sendToQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
+                        client.sendToQueue(producerId % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
                         () -> {});
             }
             case SEQUENCE -> {
-                int group = (sequences++ / MESSAGES_OF_GROUP + random.nextInt(GROUPS)) % messageGroups;
-                if (busyGroups.add(group)) {
+                int group =
+                        (fifoSendCount++ / MESSAGES_PER_GROUP + random.nextInt(ACTIVE_MESSAGE_GROUPS)) % messageGroups;
+                if (busyMessageGroups.add(group)) {
                     long id = startSend(kind, group, 0);
                     trackStored(
                             id,
-                            client.sendFifo(producer + "-" + group, TestMessageBody.of(id, size)),
-                            () -> busyGroups.remove(group));
+                            client.sendFifo(producerId + "-" + group, TestMessageBody.of(id, size)),
+                            () -> busyMessageGroups.remove(group));
                 }
             }
             case FAILING -> {
                 long id = startSend(kind, 0, 0);
-                trackStored(id, client.sendFailing(TestMessageBody.of(id, size)), () -> {});
+                trackStored(id, client.sendMessageThatConsumersFail(TestMessageBody.of(id, size)), () -> {});
             }
             case LATER -> sendDelayed(size);
-            case HALF -> sendHalf(size);
+            case HALF -> sendHalfMessage(size);
             case TOGETHER -> sendAtomically(size);
             case PASSING, STUCK, WAITING -> throw new IllegalStateException("not sent here");
         }
@@ -152,7 +154,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
 
     private long startSend(ChaosMessageKind kind, long tag, long dueMillis) {
         inFlightSends.register();
-        long id = (long) producer << 32 | nextSequence++;
+        long id = (long) producerId << 32 | nextSequence++;
         history.add(HistoryEvent.sent(id, kind, tag, System.nanoTime(), dueMillis));
         return id;
     }
@@ -176,7 +178,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
                 good.accept(result);
             } else {
                 boolean notStored = client.isNotStored(failure);
-                history.add(notStored ? HistoryEvent.notStored(id, now) : HistoryEvent.sendUnknown(id, now));
+                history.add(notStored ? HistoryEvent.notStored(id, now) : HistoryEvent.sendOutcomeUnknown(id, now));
             }
             done.run();
             inFlightSends.arriveAndDeregister();
@@ -205,7 +207,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         var unused = waiting.recall().whenComplete((recalled, failure) -> {
             long now = System.nanoTime();
             if (failure != null) {
-                history.add(HistoryEvent.recallUnknown(id, now));
+                history.add(HistoryEvent.recallOutcomeUnknown(id, now));
             } else {
                 history.add(recalled ? HistoryEvent.notStored(id, now) : HistoryEvent.stored(id, now));
             }
@@ -213,16 +215,17 @@ final class ChaosMessageGenerator implements AutoCloseable {
         });
     }
 
-    private void sendHalf(int size) {
+    private void sendHalfMessage(int size) {
         long id = startSend(ChaosMessageKind.HALF, 0, 0);
-        trackOutcome(id, client.sendHalf(TestMessageBody.of(id, size)), half -> endTransaction(id, half), () -> {});
+        trackOutcome(
+                id, client.sendHalfMessage(TestMessageBody.of(id, size)), half -> endTransaction(id, half), () -> {});
     }
 
     private void endTransaction(long id, ChaosProducer.OpenTransaction half) {
         inFlightSends.register();
         boolean commits = TestMessageBody.shouldCommit(id);
         if (commits) {
-            history.add(HistoryEvent.committing(id, System.nanoTime()));
+            history.add(HistoryEvent.transactionCommitStarted(id, System.nanoTime()));
         }
         var unused = half.end(commits).whenComplete((nothing, failure) -> {
             long now = System.nanoTime();

@@ -36,11 +36,11 @@ interface ChaosProducer extends AutoCloseable {
 
     CompletableFuture<StoredLocation> sendFifo(String messageGroup, byte[] body);
 
-    CompletableFuture<StoredLocation> sendFailing(byte[] body);
+    CompletableFuture<StoredLocation> sendMessageThatConsumersFail(byte[] body);
 
     CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body);
 
-    CompletableFuture<OpenTransaction> sendHalf(byte[] body);
+    CompletableFuture<OpenTransaction> sendHalfMessage(byte[] body);
 
     CompletableFuture<List<StoredLocation>> sendAtomically(List<byte[]> bodies);
 

@@ -26,19 +26,19 @@ final class DeliveryEventRecorder {
     /** Limits how many messages this process handles very slowly at once, so that others still make progress. */
     private static final int SLOW_MESSAGES_MAX = 4;
 
-    private static final int SHORT_MILLIS_MAX = 10;
+    private static final int FAST_PROCESSING_MILLIS_MAX = 10;
 
     private final HistoryEventWriter history;
-    private final int client;
+    private final int clientId;
     private final Semaphore slowMessagePermits;
 
     /**
-     * @param client the process number, unique within the run
+     * @param clientId the process number, unique within the run
      * @param patient whether some FIFO messages are processed very slowly
      */
-    DeliveryEventRecorder(HistoryEventWriter history, int client, boolean patient) {
+    DeliveryEventRecorder(HistoryEventWriter history, int clientId, boolean patient) {
         this.history = history;
-        this.client = client;
+        this.clientId = clientId;
         this.slowMessagePermits = new Semaphore(patient ? SLOW_MESSAGES_MAX : 0);
     }
 
@@ -53,7 +53,7 @@ final class DeliveryEventRecorder {
         if (id.isPresent()) {
             history.add(HistoryEvent.delivered(
                             group, id.getAsLong(), askedNanos, System.nanoTime(), System.currentTimeMillis())
-                    .withClient(client));
+                    .withClient(clientId));
             if (group.topic().isFifo()) {
                 // Only push consumers may be very slow, because the broker lets a live push consumer keep a message. A
                 // simple consumer's message would time out and be redelivered.
@@ -75,18 +75,18 @@ final class DeliveryEventRecorder {
             PollingWaiter.pause(SLOW_PROCESSING_MILLIS);
             slowMessagePermits.release();
         } else {
-            PollingWaiter.pause(random.nextInt(SHORT_MILLIS_MAX));
+            PollingWaiter.pause(random.nextInt(FAST_PROCESSING_MILLIS_MAX));
         }
     }
 
     /** Records that a consumer is about to acknowledge a message. */
     void recordAckStart(ChaosConsumerGroup group, long id) {
-        history.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).withClient(client));
+        history.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).withClient(clientId));
     }
 
     /** Records that a consumer is about to nack a message. */
-    void failed(ChaosConsumerGroup group, long id) {
-        history.add(HistoryEvent.failed(group, id, System.nanoTime()).withClient(client));
+    void recordProcessingFailure(ChaosConsumerGroup group, long id) {
+        history.add(HistoryEvent.processingFailed(group, id, System.nanoTime()).withClient(clientId));
     }
 
     void add(HistoryEvent event) {

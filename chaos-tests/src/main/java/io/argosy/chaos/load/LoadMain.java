@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
 @Command(name = "load")
 public final class LoadMain implements Callable<Integer> {
 
-    private static final long CLOSE_MILLIS = 10_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 10_000;
 
     @Option(names = "--official", description = "Use the RocketMQ gRPC client instead of the Argosy Java client")
     private boolean useRocketMq;
@@ -79,7 +79,7 @@ public final class LoadMain implements Callable<Integer> {
     private static void scheduleHalt() {
         Thread halting = new Thread(
                 () -> {
-                    PollingWaiter.pause(CLOSE_MILLIS);
+                    PollingWaiter.pause(CLOSE_TIMEOUT_MILLIS);
                     Runtime.getRuntime().halt(0);
                 },
                 "halt");
@@ -92,7 +92,7 @@ public final class LoadMain implements Callable<Integer> {
     public Integer call() throws Exception {
         try (HistoryEventWriter log = new HistoryEventWriter(facts)) {
             DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, slowConsumers);
-            LongConsumer committing = id -> log.add(HistoryEvent.committing(id, System.nanoTime()));
+            LongConsumer committing = id -> log.add(HistoryEvent.transactionCommitStarted(id, System.nanoTime()));
             Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
             if (useRocketMq) {
                 RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);

@@ -88,7 +88,7 @@ final class RocketMqChaosConsumers implements AutoCloseable {
     private boolean tryProcess(ChaosConsumerGroup group, MessageView view, int failsOf) {
         OptionalLong id = recorder.recordDelivery(group, body(view), 0);
         if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
-            id.ifPresent(known -> recorder.failed(group, known));
+            id.ifPresent(known -> recorder.recordProcessingFailure(group, known));
             return false;
         }
         id.ifPresent(known -> recorder.recordAckStart(group, known));

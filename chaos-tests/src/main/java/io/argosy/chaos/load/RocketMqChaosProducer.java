@@ -73,11 +73,11 @@ final class RocketMqChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> sendFailing(byte[] body) {
+    public CompletableFuture<StoredLocation> sendMessageThatConsumersFail(byte[] body) {
         return send(RocketMqClientFactory.message(ChaosTopic.FAILING.topicName(), body));
     }
 
-    private <T> CompletableFuture<T> blocking(Callable<T> call) {
+    private <T> CompletableFuture<T> submitBlockingCall(Callable<T> call) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -93,18 +93,18 @@ final class RocketMqChaosProducer implements ChaosProducer {
     public CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body) {
         String topic = ChaosTopic.MAIN.topicName();
         return producer.sendAsync(RocketMqClientFactory.message(topic, body, due))
-                .thenApply(receipt -> () -> blocking(() -> {
+                .thenApply(receipt -> () -> submitBlockingCall(() -> {
                     producer.recallMessage(topic, receipt.getRecallHandle());
                     return true;
                 }));
     }
 
     @Override
-    public CompletableFuture<OpenTransaction> sendHalf(byte[] body) {
-        return blocking(() -> {
+    public CompletableFuture<OpenTransaction> sendHalfMessage(byte[] body) {
+        return submitBlockingCall(() -> {
             Transaction transaction = producer.beginTransaction();
             producer.send(RocketMqClientFactory.message(ChaosTopic.MAIN.topicName(), body), transaction);
-            return commit -> blocking(() -> {
+            return commit -> submitBlockingCall(() -> {
                 if (commit) {
                     transaction.commit();
                 } else {

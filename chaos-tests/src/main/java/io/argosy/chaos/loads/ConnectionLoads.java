@@ -31,9 +31,9 @@ import picocli.CommandLine.Option;
 public final class ConnectionLoads implements Callable<Integer> {
 
     private static final long PAUSE_MILLIS_MAX = 150;
-    private static final int LATE_SECONDS_MAX = 5;
+    private static final int OVERRUN_SECONDS_MAX = 5;
     private static final int RESEND_SECONDS_MAX = 10;
-    private static final int HOLD_SECONDS = 5;
+    private static final int KEEP_CONNECTED_SECONDS = 5;
 
     enum Load {
         burst,
@@ -78,11 +78,11 @@ public final class ConnectionLoads implements Callable<Integer> {
                     Producer producer = client.producer().build()) {
                 Message message = Message.of(ClientPopulation.TOPIC, BacklogPreloader.smallBody());
                 producer.send(message);
-                Future<?> sends =
-                        timer.scheduleAtFixedRate(() -> sendTen(producer, message), 0, 50, TimeUnit.MILLISECONDS);
+                Future<?> sends = timer.scheduleAtFixedRate(
+                        () -> sendTenMessages(producer, message), 0, 50, TimeUnit.MILLISECONDS);
                 System.out.println("warm-up");
                 try (ClientPopulation population = new ClientPopulation(clients, timer)) {
-                    population.connect(target(cluster), Duration.ofSeconds(seconds));
+                    population.connect(targetAddress(cluster), Duration.ofSeconds(seconds));
                 }
                 sampleReplicas(new ReplicaProcessMonitor(cluster));
                 for (int round = 1; round <= rounds; round++) {
@@ -95,13 +95,13 @@ public final class ConnectionLoads implements Callable<Integer> {
         return failed ? 1 : 0;
     }
 
-    private String target(ProcessCluster cluster) throws IOException, InterruptedException {
+    private String targetAddress(ProcessCluster cluster) throws IOException, InterruptedException {
         return load == Load.namesrv
                 ? cluster.endpoints()
                 : cluster.replicaAddress(ReplicaProcessMonitor.leader(cluster));
     }
 
-    private void sendTen(Producer producer, Message message) {
+    private void sendTenMessages(Producer producer, Message message) {
         for (int i = 0; i < 10; i++) {
             var unused = producer.sendAsync(message).whenComplete((receipt, failure) -> {
                 if (failure != null) {
@@ -121,15 +121,15 @@ public final class ConnectionLoads implements Callable<Integer> {
         SafepointLog namesrvLog = new SafepointLog(cluster.directory(), namesrvPid);
         int leader = ReplicaProcessMonitor.leader(cluster);
         int follower = 1 + leader % cluster.nodes();
-        long leadersBefore = ReplicaProcessMonitor.leadersSeen(cluster, follower);
+        long leadersBefore = ReplicaProcessMonitor.leaderChangesSeenBy(cluster, follower);
         boolean kills = load == Load.failover;
 
         try (ClientPopulation population = new ClientPopulation(clients, timer)) {
             long startNanos = System.nanoTime();
-            population.connect(target(cluster), Duration.ofSeconds(seconds));
+            population.connect(targetAddress(cluster), Duration.ofSeconds(seconds));
             double took = secondsSince(startNanos);
             report(
-                    took <= seconds + LATE_SECONDS_MAX,
+                    took <= seconds + OVERRUN_SECONDS_MAX,
                     "%d clients connected in %.1f s",
                     population.connectedCount(),
                     took);
@@ -143,7 +143,7 @@ public final class ConnectionLoads implements Callable<Integer> {
         sampleReplicas(replicas);
 
         // A split vote raises the term without electing a leader, so the term cannot count the leaders after a kill.
-        long leaders = ReplicaProcessMonitor.leadersSeen(cluster, follower) - leadersBefore;
+        long leaders = ReplicaProcessMonitor.leaderChangesSeenBy(cluster, follower) - leadersBefore;
         report(
                 kills
                         ? leaders == 1 && replicas.exitedReplicas().equals(Integer.toString(leader))
@@ -195,7 +195,7 @@ public final class ConnectionLoads implements Callable<Integer> {
 
     private static void sampleReplicas(ReplicaProcessMonitor replicas) throws IOException, InterruptedException {
         replicas.sample();
-        TimeUnit.SECONDS.sleep(HOLD_SECONDS);
+        TimeUnit.SECONDS.sleep(KEEP_CONNECTED_SECONDS);
         replicas.sample();
     }
 

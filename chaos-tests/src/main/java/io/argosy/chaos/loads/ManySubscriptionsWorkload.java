@@ -27,7 +27,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
      */
     private static final int SUBSCRIPTIONS_PER_CLIENT = 4_000;
 
-    private static final int REJECTED = 10_000;
+    private static final int EXCESSIVE_SUBSCRIPTION_COUNT = 10_000;
     private static final int RUN_SECONDS = 30;
 
     @Override
@@ -36,7 +36,8 @@ final class ManySubscriptionsWorkload implements StressWorkload {
         String address = cluster.replicaAddress(ReplicaProcessMonitor.follower(cluster));
         List<RawTelemetrySession> clients = new ArrayList<>();
         try {
-            RawTelemetrySession greedy = new RawTelemetrySession(address, "greedy", settings(0, REJECTED));
+            RawTelemetrySession greedy =
+                    new RawTelemetrySession(address, "greedy", settings(0, EXCESSIVE_SUBSCRIPTION_COUNT));
             clients.add(greedy);
             Code rejection = greedy.awaitResponse().getStatus().getCode();
             int known = 0;
@@ -55,7 +56,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
                     Locale.ROOT,
                     "%d subscriptions; %d of one client: %s; the leader worked %.1f s of %d",
                     known,
-                    REJECTED,
+                    EXCESSIVE_SUBSCRIPTION_COUNT,
                     rejection,
                     ReplicaProcessMonitor.cpuSeconds(cluster, leader) - before,
                     RUN_SECONDS);

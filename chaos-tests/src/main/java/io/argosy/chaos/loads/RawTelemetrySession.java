@@ -38,7 +38,7 @@ final class RawTelemetrySession implements AutoCloseable {
     private final MessagingServiceStub stub;
     private final HeartbeatRequest heartbeat;
     private final CompletableFuture<TelemetryCommand> response = new CompletableFuture<>();
-    private final AtomicInteger statusChecks = new AtomicInteger();
+    private final AtomicInteger transactionCheckCount = new AtomicInteger();
     private volatile boolean ended;
 
     RawTelemetrySession(String address, String clientId, Settings settings) {
@@ -62,7 +62,7 @@ final class RawTelemetrySession implements AutoCloseable {
 
     private void onCommand(TelemetryCommand command) {
         if (command.hasRecoverOrphanedTransactionCommand()) {
-            statusChecks.incrementAndGet();
+            transactionCheckCount.incrementAndGet();
         } else {
             response.complete(command);
         }
@@ -74,8 +74,8 @@ final class RawTelemetrySession implements AutoCloseable {
     }
 
     /** Returns how many times the broker has asked this client for the status of an open transaction. */
-    int statusChecks() {
-        return statusChecks.get();
+    int transactionCheckCount() {
+        return transactionCheckCount.get();
     }
 
     boolean isConnecting() {

@@ -17,10 +17,10 @@ import java.util.stream.LongStream;
 final class ReplicaProcessMonitor {
 
     private static final int MIB = 1 << 20;
-    private static final Pattern TERM_METRIC = metric("argosy_raft_term");
-    private static final Pattern LEADER_CHANGES_METRIC = metric("argosy_raft_leader_changes_total");
-    private static final Pattern HEAP_METRIC = metric("jvm_memory_used_bytes", "area=\"heap\"");
-    private static final Pattern CPU_METRIC = metric("process_cpu_time_ns_total");
+    private static final Pattern TERM_METRIC = metricPattern("argosy_raft_term");
+    private static final Pattern LEADER_CHANGES_METRIC = metricPattern("argosy_raft_leader_changes_total");
+    private static final Pattern HEAP_METRIC = metricPattern("jvm_memory_used_bytes", "area=\"heap\"");
+    private static final Pattern CPU_METRIC = metricPattern("process_cpu_time_ns_total");
     private static final Pattern PEAK_RSS_PATTERN = Pattern.compile("^VmHWM:\\s+(\\d+) kB$", Pattern.MULTILINE);
 
     private final ProcessCluster cluster;
@@ -48,7 +48,7 @@ final class ReplicaProcessMonitor {
                 Files.readString(cluster.directory().resolve(server + ".pid")).strip());
     }
 
-    static long leadersSeen(ProcessCluster cluster, int replica) {
+    static long leaderChangesSeenBy(ProcessCluster cluster, int replica) {
         return (long) sum(LEADER_CHANGES_METRIC, cluster.metrics(replica));
     }
 
@@ -87,7 +87,7 @@ final class ReplicaProcessMonitor {
         return found.find() ? OptionalLong.of(Long.parseLong(found.group(1))) : OptionalLong.empty();
     }
 
-    private static Pattern metric(String name, String... labels) {
+    private static Pattern metricPattern(String name, String... labels) {
         return Pattern.compile(
                 "^" + name + "(?:\\{[^}]*" + String.join("", labels) + "[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
     }

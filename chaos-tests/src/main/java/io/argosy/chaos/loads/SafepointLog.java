@@ -8,14 +8,14 @@ import java.util.regex.Pattern;
 /** Reads a server's JVM pauses from its safepoint log, starting at the time when this object is created. */
 final class SafepointLog {
 
-    private static final Pattern PAUSE = Pattern.compile("Total: (\\d+) ns");
+    private static final Pattern PAUSE_PATTERN = Pattern.compile("Total: (\\d+) ns");
 
     private final Path file;
-    private final int start;
+    private final int startPosition;
 
     SafepointLog(Path clusterDirectory, long pid) throws IOException {
         file = file(clusterDirectory, Long.toString(pid));
-        start = Files.readString(file).length();
+        startPosition = Files.readString(file).length();
     }
 
     /** Returns the options that make a JVM write the log: asynchronously, so that a slow disk lengthens no pause. */
@@ -28,7 +28,8 @@ final class SafepointLog {
     }
 
     long longestPauseMillis() throws IOException {
-        return PAUSE.matcher(Files.readString(file).substring(start))
+        return PAUSE_PATTERN
+                .matcher(Files.readString(file).substring(startPosition))
                 .results()
                 .mapToLong(pause -> Long.parseLong(pause.group(1)) / 1_000_000)
                 .max()

@@ -33,8 +33,8 @@ final class TransactionChecksWorkload implements StressWorkload {
                 producer.heartbeat();
                 TimeUnit.SECONDS.sleep(1);
             }
-            return "in " + RUN_SECONDS + " s the producer was asked " + producer.statusChecks() + " times about "
-                    + TRANSACTIONS + " transactions";
+            return "in " + RUN_SECONDS + " s the producer was asked " + producer.transactionCheckCount()
+                    + " times about " + TRANSACTIONS + " transactions";
         }
     }
 }

@@ -32,12 +32,12 @@ final class RecordedMessage {
         }
 
         /** If true, a backup restored to that time may contain the request's effect. */
-        synchronized boolean startedBy(long millis) {
+        synchronized boolean hadStartedAt(long millis) {
             return startMillis <= millis;
         }
 
         /** If true, a backup restored to that time must contain the request's effect. */
-        synchronized boolean succeededBy(long millis) {
+        synchronized boolean hadSucceededAt(long millis) {
             return succeededMillis <= millis;
         }
     }

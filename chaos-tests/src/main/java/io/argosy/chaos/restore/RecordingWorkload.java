@@ -52,7 +52,7 @@ final class RecordingWorkload implements AutoCloseable {
      * The maximum number of messages that the test deliberately leaves delayed or in an open transaction. The test
      * lists them later, and the broker lists at most 1,000 of each kind.
      */
-    private static final int UNRESOLVED_MAX = 200;
+    private static final int UNRESOLVED_MESSAGES_MAX = 200;
 
     private final Map<Long, RecordedMessage> history = new ConcurrentHashMap<>();
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(THREADS + RECEIVERS + 1);
@@ -88,7 +88,8 @@ final class RecordingWorkload implements AutoCloseable {
     /** Returns whether a send that began after the given time has succeeded. */
     boolean hasSentAfter(long millis) {
         long now = System.currentTimeMillis();
-        return history().stream().anyMatch(message -> !message.send.startedBy(millis) && message.send.succeededBy(now));
+        return history().stream()
+                .anyMatch(message -> !message.send.hadStartedAt(millis) && message.send.hadSucceededAt(now));
     }
 
     static long idOf(Collection<String> keys) {
@@ -110,7 +111,7 @@ final class RecordingWorkload implements AutoCloseable {
         history.put(message.id, message);
         int pauseMillis = random.nextInt(PAUSE_MILLIS_MAX);
         boolean waits = kind != Kind.NORMAL && kind != Kind.DUE_SOON;
-        boolean staysUnresolved = waits && random.nextInt(10) == 0 && unresolvedCount++ < UNRESOLVED_MAX;
+        boolean staysUnresolved = waits && random.nextInt(10) == 0 && unresolvedCount++ < UNRESOLVED_MESSAGES_MAX;
         threads.execute(() -> {
             try {
                 record(message.send, () -> send(message, pauseMillis))

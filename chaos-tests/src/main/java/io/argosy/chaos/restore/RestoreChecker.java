@@ -70,19 +70,21 @@ final class RestoreChecker {
         for (QueuedMessage message : restored.queued()) {
             long end = queueEnds.getOrDefault(message.queueId(), 0L);
             if (message.offset() != end) {
-                report(GuaranteeViolation.GAP, message.id(), "has offset " + message.offset() + " instead of " + end);
+                reportViolation(
+                        GuaranteeViolation.GAP, message.id(), "has offset " + message.offset() + " instead of " + end);
             }
             if (!message.body().equals(ByteBuffer.wrap(RecordedMessage.body(message.id())))) {
-                report(GuaranteeViolation.CORRUPT, message.id(), "has another body than the one that was sent");
+                reportViolation(
+                        GuaranteeViolation.CORRUPT, message.id(), "has another body than the one that was sent");
             }
             queueEnds.put(message.queueId(), message.offset() + 1);
             offsets.put(message.id(), message.offset());
-            put(places, message.id(), Location.QUEUED);
+            recordLocation(places, message.id(), Location.QUEUED);
         }
-        restored.pendingIds().forEach(id -> put(places, id, Location.WAITING));
+        restored.pendingIds().forEach(id -> recordLocation(places, id, Location.WAITING));
         for (long id : restored.deliveredIds()) {
             if (!offsets.containsKey(id)) {
-                report(GuaranteeViolation.VANISHED, id, "was delivered, but is in no queue");
+                reportViolation(GuaranteeViolation.VANISHED, id, "was delivered, but is in no queue");
             }
         }
         for (RecordedMessage message : history) {
@@ -92,48 +94,48 @@ final class RestoreChecker {
             Long offset = offsets.get(message.id);
             if (offset != null) {
                 checkOffset(message, offset);
-                checkProgress(message);
+                checkConsumerProgress(message);
             }
         }
-        places.keySet().forEach(id -> report(GuaranteeViolation.PHANTOM, id, "was never sent"));
+        places.keySet().forEach(id -> reportViolation(GuaranteeViolation.PHANTOM, id, "was never sent"));
         return new Result(List.copyOf(violations), checkCounts);
     }
 
-    private void put(Map<Long, Location> places, long id, Location place) {
+    private void recordLocation(Map<Long, Location> places, long id, Location place) {
         if (places.put(id, place) != null) {
-            report(GuaranteeViolation.TWICE, id, "is stored twice");
+            reportViolation(GuaranteeViolation.TWICE, id, "is stored twice");
         }
     }
 
     private void checkLocation(RecordedMessage message, Location place) {
         Set<Location> allowed = allowedLocations(message);
         if (!allowed.contains(place)) {
-            report(
+            reportViolation(
                     violationOf(message, place),
                     message.id,
                     "(" + message.kind + ") is " + place + " instead of " + allowed);
         } else if (allowed.size() == 1) {
-            count(
+            countCheck(
                     switch (place) {
                         case QUEUED -> Expectation.QUEUED;
                         case WAITING ->
                             message.kind == Kind.DUE_TOMORROW ? Expectation.DELAYED : Expectation.OPEN_TRANSACTION;
                         case ABSENT ->
-                            message.send.startedBy(timeMillis) ? Expectation.CANCELED : Expectation.SENT_LATER;
+                            message.send.hadStartedAt(timeMillis) ? Expectation.CANCELED : Expectation.SENT_LATER;
                     });
         }
     }
 
     private Set<Location> allowedLocations(RecordedMessage message) {
         Set<Location> allowed = EnumSet.noneOf(Location.class);
-        if (!message.send.succeededBy(timeMillis)) {
+        if (!message.send.hadSucceededAt(timeMillis)) {
             allowed.add(Location.ABSENT);
         }
-        if (message.send.startedBy(timeMillis) && !message.resolution.succeededBy(timeMillis)) {
+        if (message.send.hadStartedAt(timeMillis) && !message.resolution.hadSucceededAt(timeMillis)) {
             allowed.add(
                     message.kind == Kind.NORMAL || message.kind == Kind.DUE_SOON ? Location.QUEUED : Location.WAITING);
         }
-        if (message.resolution.startedBy(timeMillis)) {
+        if (message.resolution.hadStartedAt(timeMillis)) {
             allowed.add(message.kind == Kind.COMMITTED ? Location.QUEUED : Location.ABSENT);
         }
         // If a client had seen the message's queue offset by the restore point, the message must be in a queue. This
@@ -145,13 +147,13 @@ final class RestoreChecker {
     }
 
     private GuaranteeViolation violationOf(RecordedMessage message, Location place) {
-        if (!message.send.startedBy(timeMillis)) {
+        if (!message.send.hadStartedAt(timeMillis)) {
             return GuaranteeViolation.PHANTOM;
         }
         if (place != Location.QUEUED) {
             return GuaranteeViolation.LOST;
         }
-        if (message.resolution.startedBy(timeMillis)) {
+        if (message.resolution.hadStartedAt(timeMillis)) {
             return GuaranteeViolation.ABORTED;
         }
         return message.kind == Kind.DUE_TOMORROW ? GuaranteeViolation.EARLY : GuaranteeViolation.BEFORE_COMMIT;
@@ -160,30 +162,31 @@ final class RestoreChecker {
     private void checkOffset(RecordedMessage message, long offset) {
         long expected = message.offsetAt(timeMillis).orElse(offset);
         if (offset != expected) {
-            report(GuaranteeViolation.MOVED, message.id, "has offset " + offset + ", but had " + expected);
+            reportViolation(GuaranteeViolation.MOVED, message.id, "has offset " + offset + ", but had " + expected);
         }
     }
 
-    private void checkProgress(RecordedMessage message) {
+    private void checkConsumerProgress(RecordedMessage message) {
         boolean delivered = restored.deliveredIds().contains(message.id);
-        if (message.ack.succeededBy(timeMillis)) {
-            count(Expectation.CONSUMED);
+        if (message.ack.hadSucceededAt(timeMillis)) {
+            countCheck(Expectation.CONSUMED);
             if (delivered) {
-                report(GuaranteeViolation.AFTER_ACK, message.id, "was acknowledged, but is delivered again");
+                reportViolation(GuaranteeViolation.AFTER_ACK, message.id, "was acknowledged, but is delivered again");
             }
-        } else if (!message.ack.startedBy(timeMillis)) {
-            count(Expectation.UNCONSUMED);
+        } else if (!message.ack.hadStartedAt(timeMillis)) {
+            countCheck(Expectation.UNCONSUMED);
             if (!delivered) {
-                report(GuaranteeViolation.UNDELIVERED, message.id, "was not acknowledged, but is not delivered");
+                reportViolation(
+                        GuaranteeViolation.UNDELIVERED, message.id, "was not acknowledged, but is not delivered");
             }
         }
     }
 
-    private void count(Expectation fact) {
+    private void countCheck(Expectation fact) {
         checkCounts.merge(fact, 1L, Long::sum);
     }
 
-    private void report(GuaranteeViolation kind, long id, String detail) {
+    private void reportViolation(GuaranteeViolation kind, long id, String detail) {
         violations.add(new Violation(kind, id, detail));
     }
 }

@@ -47,7 +47,7 @@ public final class RestoreRun implements Callable<Integer> {
 
     private static final int RESTORES = 3;
     private static final int KILLS_MIN = 2;
-    private static final int EXAMPLES_MAX = 10;
+    private static final int VIOLATION_EXAMPLES_MAX = 10;
 
     private final PrintStream out;
     private final long startMillis = System.currentTimeMillis();
@@ -106,7 +106,7 @@ public final class RestoreRun implements Callable<Integer> {
             }
             String key = directory.resolve("backup.key").toString();
             print(cluster.runCli("backup", "verify", "--from", url, "--key-file", key, "--read"));
-            return report(load, directory) ? 0 : 1;
+            return reportVerdict(load, directory) ? 0 : 1;
         }
     }
 
@@ -172,7 +172,7 @@ public final class RestoreRun implements Callable<Integer> {
         print("restored to " + Instant.ofEpochMilli(timeMillis) + ": "
                 + result.violations().size() + " violations; checked " + result.checkCounts());
         result.violations().stream()
-                .limit(EXAMPLES_MAX)
+                .limit(VIOLATION_EXAMPLES_MAX)
                 .forEach(violation ->
                         print(violation.kind() + ": message " + violation.id() + " " + violation.detail()));
         result.violations().forEach(violation -> violations.merge(violation.kind(), 1L, Long::sum));
@@ -201,11 +201,11 @@ public final class RestoreRun implements Callable<Integer> {
     }
 
     /** Prints the result, writes {@code result.json}, and returns whether the run passed. */
-    private boolean report(RecordingWorkload load, Path directory) throws IOException {
+    private boolean reportVerdict(RecordingWorkload load, Path directory) throws IOException {
         long sent = load.history().size();
         long now = System.currentTimeMillis();
         long stored = load.history().stream()
-                .filter(message -> message.send.succeededBy(now))
+                .filter(message -> message.send.hadSucceededAt(now))
                 .count();
         out.printf(
                 Locale.ROOT,

@@ -18,10 +18,10 @@ final class BrokerProcessFaults {
 
     static final ChaosFault KILL_ALL = new ChaosFault("kill -9 of all replicas", KILL, BrokerProcessFaults::stopAll);
 
-    static final ChaosFault POWER_OF_LEADER =
+    static final ChaosFault POWER_LOSS_ON_LEADER =
             new ChaosFault("the leader's machine loses its power", POWER, KILL_LEADER.action());
 
-    static final ChaosFault POWER_OF_TWO =
+    static final ChaosFault POWER_LOSS_ON_TWO_REPLICAS =
             new ChaosFault("the leader and another one lose their power", POWER, context -> {
                 int leader = context.leader();
                 int other = context.followers(leader).get(0);
@@ -31,7 +31,7 @@ final class BrokerProcessFaults {
                 context.cluster().restart(leader);
             });
 
-    static final ChaosFault POWER_OF_ALL =
+    static final ChaosFault POWER_LOSS_ON_ALL_REPLICAS =
             new ChaosFault("all machines lose their power at once", POWER, BrokerProcessFaults::stopAll);
 
     static final ChaosFault PAUSE_LEADER = new ChaosFault("SIGSTOP of the leader", PAUSE, context -> {

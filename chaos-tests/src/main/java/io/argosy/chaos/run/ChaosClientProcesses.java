@@ -37,7 +37,7 @@ final class ChaosClientProcesses implements AutoCloseable {
      *
      * @param rate the total number of messages per second
      * @param argosyClients the number of processes that use the Argosy client
-     * @param withRocketMq whether an additional process uses the RocketMQ gRPC client
+     * @param withRocketMqClient whether an additional process uses the RocketMQ gRPC client
      * @param node the Node.js client scripts, if a Node.js process consumes FIFO messages
      * @param messageGroups the number of message groups per producer
      * @param slowConsumers whether consumers process some FIFO messages very slowly
@@ -49,14 +49,14 @@ final class ChaosClientProcesses implements AutoCloseable {
             Set<ChaosMessageKind> kinds,
             Set<ChaosConsumerGroup> groups,
             int argosyClients,
-            boolean withRocketMq,
+            boolean withRocketMqClient,
             Optional<NodeJsScriptRunner> node,
             int messageGroups,
             boolean slowConsumers) {}
 
     private static final class ClientProcess {
         private final IntFunction<Process> launcher;
-        private int number;
+        private int clientId;
         private Process process;
         private PrintStream commands;
 
@@ -66,7 +66,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         }
 
         private void start(int newNumber) {
-            number = newNumber;
+            clientId = newNumber;
             process = launcher.apply(newNumber);
             commands = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
         }
@@ -83,26 +83,26 @@ final class ChaosClientProcesses implements AutoCloseable {
         this.directory = directory;
         this.work = work;
         this.tailer = tailer;
-        int shares = work.argosyClients + (work.withRocketMq ? 1 : 0);
+        int shares = work.argosyClients + (work.withRocketMqClient ? 1 : 0);
         Set<ChaosConsumerGroup> groups = EnumSet.copyOf(work.groups);
         for (int i = 0; i < work.argosyClients; i++) {
-            add(ClientLibrary.ARGOSY, work.rate / shares, groups);
+            addClient(ClientLibrary.ARGOSY, work.rate / shares, groups);
             // Only the first client process runs the consumer that seeks to random offsets. Two such consumers with the
             // same group name would make the report confusing.
             groups = EnumSet.copyOf(groups);
             groups.remove(ChaosConsumerGroup.SEEKING);
         }
-        if (work.withRocketMq) {
-            add(ClientLibrary.OFFICIAL, work.rate / shares, work.groups);
+        if (work.withRocketMqClient) {
+            addClient(ClientLibrary.OFFICIAL, work.rate / shares, work.groups);
         }
-        work.node.ifPresent(scripts -> add(number -> startNode(scripts, number)));
+        work.node.ifPresent(scripts -> addClient(number -> startNodeJsClient(scripts, number)));
     }
 
-    private void add(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups) {
-        add(number -> startLoad(library, rate, groups, number));
+    private void addClient(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups) {
+        addClient(number -> startLoadProcess(library, rate, groups, number));
     }
 
-    private void add(IntFunction<Process> launcher) {
+    private void addClient(IntFunction<Process> launcher) {
         clients.add(new ClientProcess(launcher, newClientId()));
     }
 
@@ -112,20 +112,20 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     /** Returns the path of a client's history or log file. */
-    Path file(int number, String ending) {
+    Path clientFile(int number, String ending) {
         return directory.resolve("client-" + number + ending);
     }
 
-    private static <E extends Enum<E>> String names(Set<E> values) {
+    private static <E extends Enum<E>> String joinNames(Set<E> values) {
         return values.stream().map(Enum::name).collect(Collectors.joining(","));
     }
 
-    private Process startLoad(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups, int number) {
+    private Process startLoadProcess(ClientLibrary library, int rate, Set<ChaosConsumerGroup> groups, int number) {
         List<String> options = new ArrayList<>(List.of(
                 "--rate=" + Math.max(1, rate),
                 "--seed=" + (work.seed + number),
                 "--message-groups=" + work.messageGroups));
-        options.addAll(List.of("--sorts", names(work.kinds), "--groups", names(groups)));
+        options.addAll(List.of("--sorts", joinNames(work.kinds), "--groups", joinNames(groups)));
         if (library == ClientLibrary.OFFICIAL) {
             options.add("--official");
         }
@@ -137,7 +137,7 @@ final class ChaosClientProcesses implements AutoCloseable {
 
     /** Starts a client process, waits until it has created its history file, and starts tailing that file. */
     Process start(Class<?> main, ClientLibrary library, int number, List<String> options) {
-        Path facts = file(number, ".facts");
+        Path facts = clientFile(number, ".facts");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
@@ -153,8 +153,8 @@ final class ChaosClientProcesses implements AutoCloseable {
         return start(new ProcessBuilder(command), library, number);
     }
 
-    private Process startNode(NodeJsScriptRunner scripts, int number) {
-        Path facts = file(number, ".facts");
+    private Process startNodeJsClient(NodeJsScriptRunner scripts, int number) {
+        Path facts = clientFile(number, ".facts");
         String numbers = String.format(
                 Locale.ROOT,
                 "{\"topic\": \"%s\", \"awaitMillis\": 2000, %s, %s, %s}",
@@ -176,10 +176,10 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     private Process start(ProcessBuilder builder, ClientLibrary library, int number) {
-        Path facts = file(number, ".facts");
+        Path facts = clientFile(number, ".facts");
         try {
             Process process = builder.redirectError(
-                            Redirect.to(file(number, ".log").toFile()))
+                            Redirect.to(clientFile(number, ".log").toFile()))
                     .start();
             while (!Files.exists(facts)) {
                 if (process.waitFor(10, TimeUnit.MILLISECONDS)) {
@@ -197,7 +197,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     boolean hasRocketMqClient() {
-        return work.withRocketMq;
+        return work.withRocketMqClient;
     }
 
     int count() {
@@ -223,7 +223,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        tailer.history().onClientExit(client.number, System.nanoTime());
+        tailer.history().onClientExit(client.clientId, System.nanoTime());
         client.start(newClientId());
     }
 
@@ -236,7 +236,7 @@ final class ChaosClientProcesses implements AutoCloseable {
             action.run();
         } finally {
             signal("CONT", client.process);
-            tailer.history().onClientPaused(client.number, pausedNanos, System.nanoTime());
+            tailer.history().onClientPaused(client.clientId, pausedNanos, System.nanoTime());
         }
     }
 

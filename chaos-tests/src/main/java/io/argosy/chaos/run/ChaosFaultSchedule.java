@@ -8,7 +8,7 @@ import java.util.Random;
 final class ChaosFaultSchedule {
 
     private static final int PAUSE_MILLIS = 500;
-    private static final int REST_MORE_MILLIS = 1_500;
+    private static final int PAUSE_JITTER_MILLIS = 1_500;
 
     private final boolean randomOrder;
     private final List<ChaosFault> allFaults;
@@ -36,6 +36,6 @@ final class ChaosFaultSchedule {
 
     /** Returns a random pause before the next fault, during which the clients can make progress. */
     long nextPauseMillis() {
-        return (long) PAUSE_MILLIS + random.nextInt(REST_MORE_MILLIS);
+        return (long) PAUSE_MILLIS + random.nextInt(PAUSE_JITTER_MILLIS);
     }
 }

@@ -59,7 +59,7 @@ final class ChaosHtmlReport {
         Files.writeString(file, new ChaosHtmlReport(outcome, timeline, evidence).page());
     }
 
-    private static String text(Object value) {
+    private static String escapeHtml(Object value) {
         return value.toString()
                 .replace("&", "&amp;")
                 .replace("<", "&lt;")
@@ -68,7 +68,7 @@ final class ChaosHtmlReport {
     }
 
     /** Formats each number as an HTML table cell. */
-    private static String cells(long... values) {
+    private static String formatCells(long... values) {
         return LongStream.of(values)
                 .mapToObj(value -> String.format(Locale.ROOT, "<td class=n>%,d</td>", value))
                 .collect(Collectors.joining());
@@ -81,11 +81,14 @@ final class ChaosHtmlReport {
 
     private String page() {
         String title = "Chaos run " + outcome.scenario() + ", seed " + outcome.seed();
-        page.append(HTML_HEAD.replace("@title@", text(title)));
-        page.append("<h1>").append(text(title)).append(": <span class=").append(outcome.passed() ? "good" : "bad");
+        page.append(HTML_HEAD.replace("@title@", escapeHtml(title)));
+        page.append("<h1>")
+                .append(escapeHtml(title))
+                .append(": <span class=")
+                .append(outcome.passed() ? "good" : "bad");
         page.append(outcome.passed() ? ">passed" : ">failed").append("</span></h1>\n<p>");
-        page.append(text(outcome.scenario().title())).append("</p>\n");
-        outcome.abortReason().ifPresent(reason -> append("<p class=bad>Broken off: %s</p>\n", text(reason)));
+        page.append(escapeHtml(outcome.scenario().title())).append("</p>\n");
+        outcome.abortReason().ifPresent(reason -> append("<p class=bad>Broken off: %s</p>\n", escapeHtml(reason)));
         appendTotals();
         appendChart("Acknowledged per second", (library, second) -> timeline.count(library, second), false);
         appendChart(
@@ -103,15 +106,17 @@ final class ChaosHtmlReport {
         page.append(
                 "<table><tr><th class=n>sent<th class=n>acknowledged<th class=n>failed or cancelled<th class=n>unknown"
                         + "<th class=n>delivered<th class=n>again<th class=n>faults<th class=n>new leaders<th class=n>seconds</tr>\n<tr>");
-        page.append(cells(totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.delivered()));
-        page.append(cells(totals.again(), outcome.injectedFaults().size(), outcome.failovers(), outcome.seconds()));
+        page.append(formatCells(
+                totals.sent(), totals.stored(), totals.failed(), totals.unknownOutcomes(), totals.deliveryCount()));
+        page.append(formatCells(
+                totals.redeliveryCount(), outcome.injectedFaults().size(), outcome.failovers(), outcome.seconds()));
         page.append("</tr></table>\n<p>Replicas: ")
-                .append(text(outcome.logComparison()))
+                .append(escapeHtml(outcome.logComparison()))
                 .append("</p>\n");
     }
 
     private List<ClientLibrary> libraries() {
-        return outcome.withRocketMq() ? List.of(ClientLibrary.values()) : List.of(ClientLibrary.ARGOSY);
+        return outcome.withRocketMqClient() ? List.of(ClientLibrary.values()) : List.of(ClientLibrary.ARGOSY);
     }
 
     private interface TimeSeries {
@@ -128,14 +133,14 @@ final class ChaosHtmlReport {
                 .max()
                 .orElse(1);
         double top = Math.max(1, scale.applyAsDouble(max));
-        page.append("<h2>").append(text(title)).append("</h2>\n<svg viewBox=\"0 0 ");
+        page.append("<h2>").append(escapeHtml(title)).append("</h2>\n<svg viewBox=\"0 0 ");
         page.append(WIDTH).append(' ').append(HEIGHT + 20).append("\" role=img>\n");
         for (InjectedFaultResult done : outcome.injectedFaults()) {
             double x = done.beginMillis() / 1000.0 / seconds * WIDTH;
             double width = Math.max(2, (done.endMillis() - done.beginMillis()) / 1000.0 / seconds * WIDTH);
             append(
                     "<rect x=\"%.1f\" y=\"0\" width=\"%.1f\" height=\"%d\" fill=\"#e8c4c0\"><title>%s, %d s</title></rect>%n",
-                    x, width, HEIGHT, text(done.fault().name()), done.beginMillis() / 1000);
+                    x, width, HEIGHT, escapeHtml(done.fault().name()), done.beginMillis() / 1000);
         }
         for (ClientLibrary library : libraries()) {
             page.append("<polyline fill=none stroke-width=1.5 stroke=\"").append(COLOURS.get(library));
@@ -165,8 +170,8 @@ final class ChaosHtmlReport {
                 + "<th class=n>times<th class=n>p50<th class=n>p99<th class=n>max</tr>\n");
         outcome.writeGaps()
                 .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> {
-                    append("<tr><td>%s<td>%s", text(name), library.name().toLowerCase(Locale.ROOT));
-                    append("%s</tr>\n", cells(gaps.count(), gaps.p50(), gaps.p99(), gaps.max()));
+                    append("<tr><td>%s<td>%s", escapeHtml(name), library.name().toLowerCase(Locale.ROOT));
+                    append("%s</tr>\n", formatCells(gaps.count(), gaps.p50(), gaps.p99(), gaps.max()));
                 }));
         page.append("</table>\n");
     }
@@ -174,11 +179,11 @@ final class ChaosHtmlReport {
     private void appendFaults() {
         page.append("<h2>Faults</h2>\n<table><tr><th class=n>at, s<th class=n>for, ms<th>fault<th>effect</tr>\n");
         for (InjectedFaultResult done : outcome.injectedFaults()) {
-            String times = cells(done.beginMillis() / 1000, done.endMillis() - done.beginMillis());
+            String times = formatCells(done.beginMillis() / 1000, done.endMillis() - done.beginMillis());
             String effect = done.noEffectReason()
-                    .map(reason -> "<span class=bad>none: " + text(reason) + "</span>")
-                    .orElse(done.newLeader() ? "a new leader" : "");
-            append("<tr>%s<td>%s<td>%s</tr>\n", times, text(done.fault().name()), effect);
+                    .map(reason -> "<span class=bad>none: " + escapeHtml(reason) + "</span>")
+                    .orElse(done.leaderChanged() ? "a new leader" : "");
+            append("<tr>%s<td>%s<td>%s</tr>\n", times, escapeHtml(done.fault().name()), effect);
         }
         page.append("</table>\n");
     }
@@ -195,14 +200,14 @@ final class ChaosHtmlReport {
             if (count > 0) {
                 append(
                         "<tr><td>%s%s<td>%s</tr>\n",
-                        text(ChaosTextReport.label(kind)), cells(count), text(kind.description()));
+                        escapeHtml(ChaosTextReport.label(kind)), formatCells(count), escapeHtml(kind.description()));
             }
         }
         page.append("</table>\n");
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
             String what = example.description() + ChaosTextReport.precedingFault(outcome, example);
-            append("<p><b>%s</b>: %s</p>\n", text(ChaosTextReport.label(example.kind())), text(what));
-            append("<pre>%s</pre>\n", text(String.join("\n", tracesById.getOrDefault(example.id(), List.of()))));
+            append("<p><b>%s</b>: %s</p>\n", escapeHtml(ChaosTextReport.label(example.kind())), escapeHtml(what));
+            append("<pre>%s</pre>\n", escapeHtml(String.join("\n", tracesById.getOrDefault(example.id(), List.of()))));
         }
     }
 }

@@ -128,7 +128,7 @@ final class ChaosRunExecutor {
                 node,
                 scenario.messageGroups(),
                 scenario.hasSlowConsumers());
-        if (!work.withRocketMq()) {
+        if (!work.withRocketMqClient()) {
             out.println("without the RocketMQ gRPC client: only a source tree has it");
             groups.removeAll(Set.of(
                     ChaosConsumerGroup.OFFICIAL,
@@ -158,9 +158,9 @@ final class ChaosRunExecutor {
             }
             // All consumers have stopped, so the history now contains every delivery.
             tailer.catchUp();
-            reading.readNew();
+            reading.readNewMessages();
             reading.readDeadLetters();
-            if (!reading.results()) {
+            if (!reading.tryRecordProcessedMessages()) {
                 groups.remove(ChaosConsumerGroup.PROCESSING);
             }
             if (scenario.trimsLog()) {
@@ -174,7 +174,7 @@ final class ChaosRunExecutor {
         }
         tailer.catchUp();
         ChaosHistoryChecker history = tailer.history();
-        long ranSeconds = history.millis(System.nanoTime()) / 1000;
+        long ranSeconds = history.millisSinceRunStart(System.nanoTime()) / 1000;
         long committed = awaitCommitted();
         cluster.stop();
         String logs = detectedFailure.map(problem -> problem + "; ").orElse("")
@@ -186,10 +186,10 @@ final class ChaosRunExecutor {
                 List.copyOf(injectedFaults),
                 history.finish(groups, abortReason.isEmpty()),
                 history.anomalies(),
-                logs.startsWith(ReplicaLogComparer.EQUAL_LOGS),
+                logs.startsWith(ReplicaLogComparer.EQUAL_LOGS_MESSAGE),
                 logs,
                 abortReason,
-                work.withRocketMq());
+                work.withRocketMqClient());
     }
 
     /**
@@ -260,7 +260,7 @@ final class ChaosRunExecutor {
         if (scenario.groups().contains(ChaosConsumerGroup.PROCESSING)) {
             cluster.runCli("topic", "create", ChaosConsumerGroup.RESULTS_TOPIC, "--queues", "2");
         }
-        String attempts = Integer.toString(ChaosConsumerGroup.FEW_ATTEMPTS);
+        String attempts = Integer.toString(ChaosConsumerGroup.REDUCED_DELIVERY_ATTEMPTS);
         for (ChaosConsumerGroup group : List.of(ChaosConsumerGroup.REFUSING, ChaosConsumerGroup.STUCK)) {
             if (scenario.groups().contains(group)) {
                 cluster.runCli("group", "create", group.groupName(), "--attempts", attempts, "--delays", "1s");
@@ -290,14 +290,14 @@ final class ChaosRunExecutor {
         boolean unused = awaitBacklog(groups, limit);
         if (scenario.messageKinds().contains(ChaosMessageKind.HALF)) {
             // Killed producers leave transactions open, which the broker resolves by asking other producers.
-            boolean over = PollingWaiter.waitUntil(limit, () -> cluster.openTransactions() == 0);
+            boolean over = PollingWaiter.waitUntil(limit, () -> cluster.openTransactionCount() == 0);
             if (!over && options.slowConsumers) {
                 detectedFailure = Optional.of("UNDECIDED transactions are left");
             }
         }
         // A message in the log must be delivered even if its producer never saw an acknowledgement, so read the queues
         // to find such messages.
-        reading.readNew();
+        reading.readNewMessages();
         unused = awaitBacklog(groups, limit)
                 && PollingWaiter.waitUntil(
                         limit,
@@ -305,7 +305,7 @@ final class ChaosRunExecutor {
                                         || reading.countDeadLetters(ChaosConsumerGroup.REFUSING)
                                                 >= history.expectedDeadLetters())
                                 && (!groups.contains(ChaosConsumerGroup.PROCESSING)
-                                        || reading.countResults() >= history.expectedDeadLetters()));
+                                        || reading.countOutputTopicMessages() >= history.expectedDeadLetters()));
     }
 
     /**
@@ -384,7 +384,7 @@ final class ChaosRunExecutor {
                 injectedFaults.size(),
                 done.beginMillis() / 1000,
                 fault.name(),
-                ChaosTextReport.label(done.gapMillis()),
+                ChaosTextReport.label(done.ackGapMillisByLibrary()),
                 tailer.ackCount(),
                 idle.map(reason -> "  NO EFFECT: " + reason).orElse(""));
     }
@@ -400,6 +400,11 @@ final class ChaosRunExecutor {
         }
         ChaosHistoryChecker history = tailer.history();
         return new InjectedFaultResult(
-                fault, history.millis(startNanos), history.millis(healedNanos), gaps, newLeader, idle);
+                fault,
+                history.millisSinceRunStart(startNanos),
+                history.millisSinceRunStart(healedNanos),
+                gaps,
+                newLeader,
+                idle);
     }
 }

@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param seconds the duration of the run
  * @param logsEqual whether all replicas have the same log
  * @param abortReason the reason why the run was aborted, or empty if it completed
- * @param withRocketMq whether the RocketMQ gRPC client took part
+ * @param withRocketMqClient whether the RocketMQ gRPC client took part
  */
 record ChaosRunResult(
         ChaosScenario scenario,
@@ -28,7 +28,7 @@ record ChaosRunResult(
         boolean logsEqual,
         String logComparison,
         Optional<String> abortReason,
-        boolean withRocketMq) {
+        boolean withRocketMqClient) {
 
     /**
      * Statistics of write unavailability for one fault and one client library. Each injection of the fault contributes
@@ -45,7 +45,9 @@ record ChaosRunResult(
     }
 
     long failovers() {
-        return injectedFaults.stream().filter(InjectedFaultResult::newLeader).count();
+        return injectedFaults.stream()
+                .filter(InjectedFaultResult::leaderChanged)
+                .count();
     }
 
     Map<ChaosFault.Kind, Integer> faultCounts() {
@@ -63,7 +65,7 @@ record ChaosRunResult(
         for (InjectedFaultResult done : injectedFaults) {
             Map<ClientLibrary, List<Long>> of =
                     all.computeIfAbsent(done.fault().name(), first -> new EnumMap<>(ClientLibrary.class));
-            done.gapMillis()
+            done.ackGapMillisByLibrary()
                     .forEach((library, gap) -> of.computeIfAbsent(library, first -> new ArrayList<>())
                             .add(gap));
         }

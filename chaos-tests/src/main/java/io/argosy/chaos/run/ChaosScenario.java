@@ -8,13 +8,13 @@ import static io.argosy.chaos.run.BrokerProcessFaults.KILL_ALL;
 import static io.argosy.chaos.run.BrokerProcessFaults.KILL_FOLLOWER;
 import static io.argosy.chaos.run.BrokerProcessFaults.KILL_LEADER;
 import static io.argosy.chaos.run.BrokerProcessFaults.PAUSE_LEADER;
-import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_ALL;
-import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_LEADER;
-import static io.argosy.chaos.run.BrokerProcessFaults.POWER_OF_TWO;
+import static io.argosy.chaos.run.BrokerProcessFaults.POWER_LOSS_ON_ALL_REPLICAS;
+import static io.argosy.chaos.run.BrokerProcessFaults.POWER_LOSS_ON_LEADER;
+import static io.argosy.chaos.run.BrokerProcessFaults.POWER_LOSS_ON_TWO_REPLICAS;
 import static io.argosy.chaos.run.BrokerProcessFaults.SHORT_PAUSES;
 import static io.argosy.chaos.run.ClientFaults.KILL_CLIENT;
 import static io.argosy.chaos.run.ClientFaults.PAUSE_CLIENT;
-import static io.argosy.chaos.run.ClientFaults.ZOMBIE;
+import static io.argosy.chaos.run.ClientFaults.PAUSE_CLIENT_ACROSS_FAILOVER;
 import static io.argosy.chaos.run.DiskAndClockFaults.BROKEN_DISK;
 import static io.argosy.chaos.run.DiskAndClockFaults.BROKEN_DISK_OF_FOLLOWER;
 import static io.argosy.chaos.run.DiskAndClockFaults.CLOCK_AHEAD;
@@ -26,7 +26,7 @@ import static io.argosy.chaos.run.DiskAndClockFaults.HANG_DISK;
 import static io.argosy.chaos.run.DiskAndClockFaults.READ_ONLY_DISK;
 import static io.argosy.chaos.run.DiskAndClockFaults.SLOW_DISK;
 import static io.argosy.chaos.run.RaftGroupFaults.GROW_AND_SHRINK;
-import static io.argosy.chaos.run.RaftGroupFaults.REPLACE_DEAD;
+import static io.argosy.chaos.run.RaftGroupFaults.REPLACE_DEAD_REPLICA;
 import static io.argosy.chaos.run.RaftGroupFaults.REPLACE_LEADER;
 import static io.argosy.chaos.run.RaftGroupFaults.TRANSFER_STORM;
 
@@ -176,12 +176,12 @@ enum ChaosScenario {
                         NetworkFaults.REFUSE_CLIENTS,
                         NetworkFaults.DELAY_CLIENTS,
                         NetworkFaults.THROTTLE_PEERS,
-                        NetworkFaults.HALF_OPEN,
+                        NetworkFaults.HALF_OPEN_CONNECTIONS,
                         RaftGroupFaults.TRANSFER_LEADER,
                         KILL_CLIENT,
                         PAUSE_CLIENT,
                         new TopicLifecycleFaults().createAndDelete());
-            case S3 -> List.of(POWER_OF_LEADER, POWER_OF_TWO, POWER_OF_ALL);
+            case S3 -> List.of(POWER_LOSS_ON_LEADER, POWER_LOSS_ON_TWO_REPLICAS, POWER_LOSS_ON_ALL_REPLICAS);
             case S4 ->
                 List.of(
                         HANG_DISK,
@@ -192,11 +192,11 @@ enum ChaosScenario {
                         FULL_DISK,
                         FLIPPED_BITS,
                         FLIPPED_BITS_AT_REST);
-            case S5 -> List.of(REPLACE_DEAD, REPLACE_LEADER, GROW_AND_SHRINK, KILL_LEADER, PAUSE_LEADER);
+            case S5 -> List.of(REPLACE_DEAD_REPLICA, REPLACE_LEADER, GROW_AND_SHRINK, KILL_LEADER, PAUSE_LEADER);
             case S6 -> List.of(BrokerProcessFaults.SPLIT_BRAIN);
             case S7 ->
                 List.of(
-                        ZOMBIE,
+                        PAUSE_CLIENT_ACROSS_FAILOVER,
                         KILL_CLIENT,
                         CLOCK_AHEAD,
                         CLOCK_BEHIND,
@@ -204,7 +204,14 @@ enum ChaosScenario {
                         NetworkFaults.BLOCK_LEADER_INBOUND);
             case S8 -> {
                 List<ChaosFault> all = new ArrayList<>(S2.faults(now, earlier));
-                all.addAll(List.of(HANG_DISK, SLOW_DISK, BROKEN_DISK, FULL_DISK, CLOCK_AHEAD, TRANSFER_STORM, ZOMBIE));
+                all.addAll(List.of(
+                        HANG_DISK,
+                        SLOW_DISK,
+                        BROKEN_DISK,
+                        FULL_DISK,
+                        CLOCK_AHEAD,
+                        TRANSFER_STORM,
+                        PAUSE_CLIENT_ACROSS_FAILOVER));
                 yield all;
             }
             case S9 -> {
@@ -228,7 +235,10 @@ enum ChaosScenario {
                         HANG_DISK,
                         RaftGroupFaults.TRANSFER_LEADER);
             case S12 ->
-                List.of(CompoundFaults.MAJORITY_FROZEN, CompoundFaults.MAJORITY_BROKEN, CompoundFaults.MAJORITY_WIPED);
+                List.of(
+                        CompoundFaults.MAJORITY_FROZEN,
+                        CompoundFaults.MAJORITY_FSYNC_FAILURE,
+                        CompoundFaults.MAJORITY_WIPED);
             case S14 -> List.of(KILL_LEADER);
             case S13 ->
                 List.of(
@@ -240,7 +250,7 @@ enum ChaosScenario {
                         KILL_CLIENT,
                         KILL_LEADER,
                         PoisonMessageFaults.CRASH_SIMPLE_CONSUMER,
-                        DiskAndClockFaults.CLOCK_OF_FOLLOWER);
+                        DiskAndClockFaults.FOLLOWER_CLOCK_SKEW);
         };
     }
 

@@ -23,10 +23,10 @@ final class ChaosTextReport {
         ChaosHistoryChecker.Totals totals = outcome.totals();
         printf(
                 "%n  sent %,d: acknowledged %,d, failed or cancelled %,d, unknown %,d of which stored %,d%n",
-                totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.unknownButStored());
+                totals.sent(), totals.stored(), totals.failed(), totals.unknownOutcomes(), totals.unknownButStored());
         printf(
                 "  delivered %,d, %,d of them again; %,d message groups; %,d new leaders%n",
-                totals.delivered(), totals.again(), totals.messageGroups(), outcome.failovers());
+                totals.deliveryCount(), totals.redeliveryCount(), totals.messageGroups(), outcome.failovers());
         printf("  replicas: %s%n%n", outcome.logComparison());
         printGaps(outcome);
         for (GuaranteeViolation kind : GuaranteeViolation.values()) {
@@ -40,7 +40,7 @@ final class ChaosTextReport {
             evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
         }
         outcome.abortReason().ifPresent(reason -> out.println("  aborted: " + reason));
-        if (!outcome.withRocketMq()) {
+        if (!outcome.withRocketMqClient()) {
             out.println("  the RocketMQ gRPC client was not used: only a source tree has it");
         }
         printf(

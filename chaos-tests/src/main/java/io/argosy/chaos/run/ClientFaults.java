@@ -19,7 +19,7 @@ final class ClientFaults {
      * up on the client. The broker then reassigns the client's queues, and asks other producers about its open
      * transactions.
      */
-    static final ChaosFault ZOMBIE =
+    static final ChaosFault PAUSE_CLIENT_ACROSS_FAILOVER =
             new ChaosFault("a client is paused for 16 s, and the leader dies meanwhile", Kind.CLIENT, context -> {
                 context.clients().whilePaused(randomClient(context), () -> {
                     BrokerProcessFaults.KILL_LEADER.action().run(context);

@@ -32,7 +32,7 @@ final class CompoundFaults {
     static final ChaosFault IDLE_FAILOVER =
             new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, context -> {
                 int leader = context.leader();
-                List<Direction> ways = context.links().fromReplica(leader);
+                List<Direction> ways = context.links().directionsFromReplica(leader);
                 ways.forEach(Direction::block);
                 PollingWaiter.pause(UNCOMMITTED_MILLIS);
                 context.clients().setPaused(true);
@@ -40,7 +40,7 @@ final class CompoundFaults {
                     context.cluster().kill(leader);
                     // The network proxies still hold bytes that the killed leader had sent. Reset the connections
                     // between replicas, so that those bytes are never delivered.
-                    int unused = context.links().resetPeers();
+                    int unused = context.links().resetPeerConnections();
                     ways.forEach(Direction::heal);
                     if (!PollingWaiter.waitUntil(
                             FAILOVER_TIMEOUT, () -> context.findLeader().isPresent())) {
@@ -100,16 +100,17 @@ final class CompoundFaults {
         }
     });
 
-    static final ChaosFault MAJORITY_BROKEN = new ChaosFault("fsync fails on both followers", Kind.BEYOND, context -> {
-        List<Integer> followers = context.followers(context.leader());
-        followers.forEach(replica -> context.faultControl(replica).activate(FaultControlFile.FaultKind.ERROR));
-        try {
-            requireNoAcks(context);
-        } finally {
-            followers.forEach(replica -> context.faultControl(replica).deactivate());
-        }
-        followers.forEach(context.cluster()::restart);
-    });
+    static final ChaosFault MAJORITY_FSYNC_FAILURE =
+            new ChaosFault("fsync fails on both followers", Kind.BEYOND, context -> {
+                List<Integer> followers = context.followers(context.leader());
+                followers.forEach(replica -> context.faultControl(replica).activate(FaultControlFile.FaultKind.ERROR));
+                try {
+                    requireNoAcks(context);
+                } finally {
+                    followers.forEach(replica -> context.faultControl(replica).deactivate());
+                }
+                followers.forEach(context.cluster()::restart);
+            });
 
     private CompoundFaults() {}
 
@@ -118,11 +119,11 @@ final class CompoundFaults {
      * is unavailable. Sends that started earlier may still be acknowledged.
      */
     private static void requireNoAcks(FaultInjectionContext context) {
-        long startMillis = context.tailer().history().millis(System.nanoTime());
+        long startMillis = context.tailer().history().millisSinceRunStart(System.nanoTime());
         PollingWaiter.pause(1_000);
         context.sustainFault();
         context.tailer().catchUp();
-        long sentMillis = context.tailer().newestSendAcknowledged();
+        long sentMillis = context.tailer().latestAckedSendStartMillis();
         if (sentMillis > startMillis) {
             throw new IllegalStateException("a message that was sent " + (sentMillis - startMillis)
                     + " ms after the majority was gone was acknowledged");

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Faults of a broker's disk or clock. */
 final class DiskAndClockFaults {
 
-    private static final long SLOW_MILLIS = 50;
+    private static final long SLOW_FSYNC_MILLIS = 50;
     private static final long HOUR_MILLIS = 3_600_000;
 
     /** Must exceed the 30 s for which replicas ignore a clock jump. */
@@ -34,7 +34,7 @@ final class DiskAndClockFaults {
     static final ChaosFault SLOW_DISK = new ChaosFault(
             "each fsync on the leader takes 50 ms longer",
             Kind.DISK,
-            context -> inject(context, context.leader(), FaultKind.SLOW, SLOW_MILLIS, () -> {}));
+            context -> inject(context, context.leader(), FaultKind.SLOW, SLOW_FSYNC_MILLIS, () -> {}));
 
     static final ChaosFault BROKEN_DISK = new ChaosFault(
             "fsync fails on the leader", Kind.DISK, context -> breakDisk(context, context.leader(), FaultKind.ERROR));
@@ -60,7 +60,7 @@ final class DiskAndClockFaults {
             "the leader's clock is an hour ahead", Kind.CLOCK, context -> shiftClock(context, HOUR_MILLIS));
 
     /** Sets a follower's clock a day ahead and kills the leader. Either follower may become the new leader. */
-    static final ChaosFault CLOCK_OF_FOLLOWER =
+    static final ChaosFault FOLLOWER_CLOCK_SKEW =
             new ChaosFault("a follower's clock is a day ahead, and the leader dies", Kind.CLOCK, context -> {
                 int leader = context.leader();
                 int follower = context.followers(leader).get(0);
@@ -136,12 +136,12 @@ final class DiskAndClockFaults {
     private static List<Path> sealedSegments(FaultInjectionContext context, int replica) {
         PollingWaiter.await(
                 "the log of replica " + replica + " has a second file",
-                () -> log(context, replica).size() > 1);
-        List<Path> log = log(context, replica);
+                () -> logSegmentFiles(context, replica).size() > 1);
+        List<Path> log = logSegmentFiles(context, replica);
         return log.subList(0, log.size() - 1);
     }
 
-    private static List<Path> log(FaultInjectionContext context, int replica) {
+    private static List<Path> logSegmentFiles(FaultInjectionContext context, int replica) {
         try (Stream<Path> files = Files.list(context.cluster().replicaDirectory(replica))) {
             return files.filter(file -> file.getFileName().toString().matches("\\d{20}\\.log"))
                     .sorted()

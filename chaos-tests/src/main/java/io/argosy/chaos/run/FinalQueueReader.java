@@ -50,7 +50,7 @@ final class FinalQueueReader implements AutoCloseable {
     }
 
     /** Reports the messages added since the previous call, except those of temporary topics. */
-    void readNew() {
+    void readNewMessages() {
         for (ChaosTopic topic : ChaosTopic.values()) {
             for (QueueRef queue : client.queues(topic.topicName())) {
                 int place = topic.queueKey(queue.queueId());
@@ -69,7 +69,7 @@ final class FinalQueueReader implements AutoCloseable {
 
     /**
      * Reads the test topics from the current leader and returns a hash of each queue, so that replicas can be compared.
-     * Each hash covers the messages up to the offset that {@link #readNew} reached.
+     * Each hash covers the messages up to the offset that {@link #readNewMessages} reached.
      */
     Map<QueueRef, QueueDigest> queueDigests(String endpoints) {
         Map<QueueRef, QueueDigest> served = new HashMap<>();
@@ -124,7 +124,7 @@ final class FinalQueueReader implements AutoCloseable {
     }
 
     /** Counts the output of {@link ChaosConsumerGroup#PROCESSING}: one message for each that it processed. */
-    long countResults() {
+    long countOutputTopicMessages() {
         return countMessages(ChaosConsumerGroup.RESULTS_TOPIC);
     }
 
@@ -133,7 +133,7 @@ final class FinalQueueReader implements AutoCloseable {
      * an output topic, so every message found there is recorded as a delivery. Call this only once. Returns false if
      * retention has deleted part of the output topic.
      */
-    boolean results() {
+    boolean tryRecordProcessedMessages() {
         boolean whole = true;
         for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS_TOPIC)) {
             long begin = reader.beginningOffset(queue);

@@ -33,7 +33,7 @@ final class HistoryFileTailer implements AutoCloseable {
     private final Map<ClientLibrary, AckTimestampRecorder> acks = new EnumMap<>(ClientLibrary.class);
     private final List<Source> sources = new ArrayList<>();
     private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor();
-    private long newestSendAcknowledged;
+    private long latestAckedSendStartMillis;
     private Optional<Throwable> failure = Optional.empty();
 
     HistoryFileTailer() {
@@ -55,7 +55,7 @@ final class HistoryFileTailer implements AutoCloseable {
     private synchronized void poll() {
         try {
             for (Source source : sources) {
-                source.reader.readNew(event -> add(event, source.library));
+                source.reader.readNewEvents(event -> add(event, source.library));
             }
         } catch (RuntimeException | Error e) {
             failure = Optional.of(e);
@@ -75,9 +75,9 @@ final class HistoryFileTailer implements AutoCloseable {
         history.add(event);
         if (event.kind() == HistoryEvent.Kind.STORED) {
             acks(library).record(event.endedNanos());
-            long now = history.millis(event.endedNanos());
-            long began = history.startMillis(event.id());
-            newestSendAcknowledged = Math.max(newestSendAcknowledged, began);
+            long now = history.millisSinceRunStart(event.endedNanos());
+            long began = history.sendStartMillis(event.id());
+            latestAckedSendStartMillis = Math.max(latestAckedSendStartMillis, began);
             timeline.recordAck(library, now, now - began);
         }
     }
@@ -95,8 +95,8 @@ final class HistoryFileTailer implements AutoCloseable {
     }
 
     /** Returns the latest start time of any acknowledged send, in milliseconds since the start of the run. */
-    synchronized long newestSendAcknowledged() {
-        return newestSendAcknowledged;
+    synchronized long latestAckedSendStartMillis() {
+        return latestAckedSendStartMillis;
     }
 
     /** Returns whether each client library in use has had more than {@code count} acknowledgements since then. */

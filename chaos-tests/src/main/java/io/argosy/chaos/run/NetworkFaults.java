@@ -21,20 +21,20 @@ final class NetworkFaults {
                         context,
                         leader,
                         concat(
-                                context.links().toReplica(leader),
-                                context.links().fromReplica(leader)));
+                                context.links().directionsToReplica(leader),
+                                context.links().directionsFromReplica(leader)));
             });
 
     static final ChaosFault BLOCK_LEADER_INBOUND =
             new ChaosFault("nothing reaches the leader, what it sends arrives", NETWORK, context -> {
                 int leader = context.leader();
-                partition(context, leader, context.links().toReplica(leader));
+                partition(context, leader, context.links().directionsToReplica(leader));
             });
 
     static final ChaosFault BLOCK_LEADER_OUTBOUND =
             new ChaosFault("nothing that the leader sends to replicas arrives", NETWORK, context -> {
                 int leader = context.leader();
-                partition(context, leader, context.links().fromReplica(leader));
+                partition(context, leader, context.links().directionsFromReplica(leader));
             });
 
     static final ChaosFault BRIDGE_PARTITION =
@@ -54,13 +54,13 @@ final class NetworkFaults {
             });
 
     static final ChaosFault RESET_CLIENTS = new ChaosFault("all connections of clients break", NETWORK, context -> {
-        if (context.links().resetClients() == 0) {
+        if (context.links().resetClientConnections() == 0) {
             throw new IneffectiveFaultException("no client was connected");
         }
     });
 
     static final ChaosFault RESET_PEERS = new ChaosFault("all connections between replicas break", NETWORK, context -> {
-        if (context.links().resetPeers() == 0) {
+        if (context.links().resetPeerConnections() == 0) {
             throw new IneffectiveFaultException("no replicas were connected");
         }
     });
@@ -69,7 +69,7 @@ final class NetworkFaults {
             new ChaosFault("clients lose the leader and cannot connect to it again", NETWORK, context -> {
                 int leader = context.leader();
                 long ignored = context.links().rejectClients(leader, true);
-                context.links().resetClients();
+                context.links().resetClientConnections();
                 context.sustainFault();
                 if (context.links().rejectClients(leader, false) == 0) {
                     throw new IneffectiveFaultException("no client tried");
@@ -85,12 +85,14 @@ final class NetworkFaults {
             "a follower is reached with 200 kB/s",
             NETWORK,
             context -> degrade(
-                    context, context.links().toReplica(context.follower()), way -> way.throttle(BANDWIDTH_BYTES)));
+                    context,
+                    context.links().directionsToReplica(context.follower()),
+                    way -> way.throttle(BANDWIDTH_BYTES)));
 
-    static final ChaosFault HALF_OPEN =
+    static final ChaosFault HALF_OPEN_CONNECTIONS =
             new ChaosFault("a killed follower leaves its connections half-open", NETWORK, context -> {
                 int follower = context.follower();
-                List<Direction> directions = context.links().fromReplica(follower);
+                List<Direction> directions = context.links().directionsFromReplica(follower);
                 directions.forEach(Direction::makeHalfOpen);
                 context.cluster().kill(follower);
                 PollingWaiter.pause(2_000);

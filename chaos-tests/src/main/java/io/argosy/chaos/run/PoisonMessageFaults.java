@@ -43,15 +43,15 @@ final class PoisonMessageFaults {
 
     static final ChaosFault MANUAL_DLQ_MOVE =
             new ChaosFault("an operator moves a message that a consumer never finishes", Kind.CLIENT, context -> {
-                BlockedGroup line = send(context);
+                BlockedGroup line = sendPoisonedMessageGroup(context);
                 try (ConsumerProcess consumer = new ConsumerProcess(context, line, ConsumerType.PUSH, false)) {
                     PollingWaiter.await("the consumer has the message", () -> context.wasDelivered(line.poisonId));
                     // Moving the message to the dead-letter queue takes it away from the consumer, so record the
                     // delivery as failed.
                     HistoryEvent failed =
-                            HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.poisonId, System.nanoTime());
-                    context.tailer().history().add(failed.withClient(consumer.number));
-                    ReceivedMessage message = find(context, line.poisonId);
+                            HistoryEvent.processingFailed(ChaosConsumerGroup.STUCK, line.poisonId, System.nanoTime());
+                    context.tailer().history().add(failed.withClient(consumer.clientId));
+                    ReceivedMessage message = findMessage(context, line.poisonId);
                     String queue = Integer.toString(message.queue().queueId());
                     String offset = Long.toString(message.queueOffset());
                     context.cluster()
@@ -87,7 +87,7 @@ final class PoisonMessageFaults {
     }
 
     /** Scans the queues, because the send receipt of a FIFO message does not name its queue. */
-    private static ReceivedMessage find(FaultInjectionContext context, long id) {
+    private static ReceivedMessage findMessage(FaultInjectionContext context, long id) {
         List<ReceivedMessage> found = new ArrayList<>();
         try (PullConsumer reader =
                 context.client().pullConsumer("chaos-checker").build()) {
@@ -103,21 +103,22 @@ final class PoisonMessageFaults {
         return found.get(0);
     }
 
-    private static BlockedGroup send(FaultInjectionContext context) {
+    private static BlockedGroup sendPoisonedMessageGroup(FaultInjectionContext context) {
         long producer = context.clients().newClientId();
         long stuck = producer << 32;
         List<Long> waiting = new ArrayList<>();
         try (Producer sending = context.client().producer().build()) {
-            send(context, sending, stuck, ChaosMessageKind.STUCK);
+            sendPoisonedMessageGroup(context, sending, stuck, ChaosMessageKind.STUCK);
             for (long id = stuck + 1; id <= stuck + BLOCKED_MESSAGES; id++) {
-                send(context, sending, id, ChaosMessageKind.WAITING);
+                sendPoisonedMessageGroup(context, sending, id, ChaosMessageKind.WAITING);
                 waiting.add(id);
             }
             return new BlockedGroup(stuck, waiting);
         }
     }
 
-    private static void send(FaultInjectionContext context, Producer producer, long id, ChaosMessageKind kind) {
+    private static void sendPoisonedMessageGroup(
+            FaultInjectionContext context, Producer producer, long id, ChaosMessageKind kind) {
         ChaosHistoryChecker history = context.tailer().history();
         history.add(HistoryEvent.sent(id, kind, 0, System.nanoTime(), 0));
         SendReceipt unused =
@@ -128,7 +129,7 @@ final class PoisonMessageFaults {
     }
 
     private static void crashConsumers(FaultInjectionContext context, ConsumerType type) {
-        BlockedGroup line = send(context);
+        BlockedGroup line = sendPoisonedMessageGroup(context);
         for (int i = 0; i < CRASHES_MAX && !line.wasUnblocked(context); i++) {
             try (ConsumerProcess consumer = new ConsumerProcess(context, line, type, true)) {
                 boolean unused = PollingWaiter.waitUntil(
@@ -141,19 +142,19 @@ final class PoisonMessageFaults {
     private static final class ConsumerProcess implements AutoCloseable {
 
         private final FaultInjectionContext context;
-        private final int number;
+        private final int clientId;
         private final Process process;
 
         ConsumerProcess(FaultInjectionContext context, BlockedGroup line, ConsumerType type, boolean dies) {
             this.context = context;
-            this.number = context.clients().newClientId();
+            this.clientId = context.clients().newClientId();
             List<String> options =
                     new ArrayList<>(List.of("--stuck", Long.toString(line.poisonId), "--way", type.toString()));
             if (dies) {
                 options.add("--dies");
             }
             ClientLibrary library = type == ConsumerType.OFFICIAL ? ClientLibrary.OFFICIAL : ClientLibrary.ARGOSY;
-            this.process = context.clients().start(StuckMain.class, library, number, options);
+            this.process = context.clients().start(StuckMain.class, library, clientId, options);
         }
 
         @Override
@@ -169,7 +170,7 @@ final class PoisonMessageFaults {
                 process.destroyForcibly();
                 Thread.currentThread().interrupt();
             }
-            context.tailer().history().onClientExit(number, System.nanoTime());
+            context.tailer().history().onClientExit(clientId, System.nanoTime());
         }
     }
 }

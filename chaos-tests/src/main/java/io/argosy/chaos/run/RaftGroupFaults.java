@@ -32,18 +32,18 @@ final class RaftGroupFaults {
                 }
             });
 
-    static final ChaosFault REPLACE_DEAD =
+    static final ChaosFault REPLACE_DEAD_REPLICA =
             new ChaosFault("a dead replica is replaced by a new one", Kind.MEMBERS, context -> {
                 int dead = context.follower();
                 context.cluster().kill(dead);
-                replace(context, dead);
+                replaceReplica(context, dead);
             });
 
     static final ChaosFault REPLACE_LEADER =
             new ChaosFault("the leader is replaced while a follower is paused", Kind.MEMBERS, context -> {
                 int leader = context.leader();
                 int frozen = context.followers(leader).get(0);
-                int added = add(context);
+                int added = addReplica(context);
                 context.cluster().pause(frozen);
                 try {
                     context.cluster().remove(leader);
@@ -56,7 +56,7 @@ final class RaftGroupFaults {
 
     static final ChaosFault GROW_AND_SHRINK =
             new ChaosFault("a replica is added, the leader killed, another one removed", Kind.MEMBERS, context -> {
-                int added = add(context);
+                int added = addReplica(context);
                 int leader = context.leader();
                 context.cluster().kill(leader);
                 context.cluster().restart(leader);
@@ -68,14 +68,14 @@ final class RaftGroupFaults {
 
     private RaftGroupFaults() {}
 
-    private static int add(FaultInjectionContext context) {
+    private static int addReplica(FaultInjectionContext context) {
         int added = context.newReplica();
         context.cluster().add(added);
         context.membership().add(added);
         return added;
     }
 
-    private static void replace(FaultInjectionContext context, int old) {
+    private static void replaceReplica(FaultInjectionContext context, int old) {
         int added = context.newReplica();
         context.cluster().replace(old, added);
         context.onRemoved(old);

@@ -44,15 +44,18 @@ public final class ResultTable {
     }
 
     static void print(List<JsonNode> runs, PrintStream out) {
-        line(out, HEADERS);
-        line(out, HEADERS.stream().map(head -> "---").toList());
+        printLine(out, HEADERS);
+        printLine(out, HEADERS.stream().map(head -> "---").toList());
         long[] sums = new long[HEADERS.size() - 1];
         for (JsonNode run : runs) {
-            long[] figures = columns(run);
+            long[] figures = columnValues(run);
             Arrays.setAll(sums, i -> sums[i] + figures[i]);
-            row(out, run.get("scenario").asText() + ", seed " + run.get("seed").asLong(), figures);
+            printRow(
+                    out,
+                    run.get("scenario").asText() + ", seed " + run.get("seed").asLong(),
+                    figures);
         }
-        row(out, "all", sums);
+        printRow(out, "all", sums);
         TreeMap<String, Long> faults = new TreeMap<>();
         for (JsonNode run : runs) {
             run.get("faults")
@@ -69,7 +72,7 @@ public final class ResultTable {
                         .collect(Collectors.joining(", ")));
     }
 
-    private static long[] columns(JsonNode run) {
+    private static long[] columnValues(JsonNode run) {
         JsonNode totals = run.get("totals");
         long lost = countAnomalies(
                 run,
@@ -112,13 +115,13 @@ public final class ResultTable {
                 .sum();
     }
 
-    private static void row(PrintStream out, String name, long[] figures) {
+    private static void printRow(PrintStream out, String name, long[] figures) {
         List<String> cells = new ArrayList<>(List.of(name));
         Arrays.stream(figures).forEach(figure -> cells.add(String.format(Locale.ROOT, "%,d", figure)));
-        line(out, cells);
+        printLine(out, cells);
     }
 
-    private static void line(PrintStream out, List<String> cells) {
+    private static void printLine(PrintStream out, List<String> cells) {
         out.println("| " + String.join(" | ", cells) + " |");
     }
 }

@@ -20,7 +20,7 @@ final class TopicLifecycleFaults {
     private static final int MESSAGES = 50;
     private static final String TOPIC = "chaos-passing";
 
-    private int number;
+    private int topicGeneration;
 
     /**
      * Returns a fault that creates a topic, kills the leader, and then reads and deletes the topic. The topic name is
@@ -32,7 +32,7 @@ final class TopicLifecycleFaults {
     }
 
     private void run(FaultInjectionContext context) {
-        int place = ChaosTopic.temporaryQueueKey(number++);
+        int place = ChaosTopic.temporaryQueueKey(topicGeneration++);
         ChaosHistoryChecker history = context.tailer().history();
         context.cluster().runCli("topic", "create", TOPIC, "--queues", "1");
         ArgosyClient client = context.client();
@@ -51,13 +51,13 @@ final class TopicLifecycleFaults {
     /** Sends and records messages as producer 0, so that their IDs cannot collide with those of a client process. */
     private void send(Producer producer, ChaosHistoryChecker history, int place, int from) {
         for (int i = from; i < from + MESSAGES; i++) {
-            long id = (long) number * 2 * MESSAGES + i;
+            long id = (long) topicGeneration * 2 * MESSAGES + i;
             history.add(HistoryEvent.sent(id, ChaosMessageKind.PASSING, 0, System.nanoTime(), 0));
             try {
                 SendReceipt receipt = producer.send(Message.of(TOPIC, TestMessageBody.of(id, 500)));
                 history.add(HistoryEvent.stored(id, place, receipt.queueOffset(), System.nanoTime()));
             } catch (ArgosyException.UnknownOutcome e) {
-                history.add(HistoryEvent.sendUnknown(id, System.nanoTime()));
+                history.add(HistoryEvent.sendOutcomeUnknown(id, System.nanoTime()));
             } catch (ArgosyException e) {
                 history.add(HistoryEvent.notStored(id, System.nanoTime()));
             }

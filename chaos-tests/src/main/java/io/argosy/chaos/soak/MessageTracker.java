@@ -17,12 +17,12 @@ final class MessageTracker {
 
     private final String topic;
     private final boolean hasConsumer;
-    private final long[] highestByKey;
+    private final long[] highestNumberByOrderKey;
     private final Map<Long, BitSet> unconsumedPages = new HashMap<>();
     private final Map<String, Anomaly> anomalies = new TreeMap<>();
     private long sentCount;
     private long ackedCount;
-    private long failed;
+    private long failedSends;
     private long consumedCount;
     private long duplicates;
 
@@ -32,7 +32,7 @@ final class MessageTracker {
     MessageTracker(String topic, int orderKeys, boolean hasConsumer) {
         this.topic = topic;
         this.hasConsumer = hasConsumer;
-        this.highestByKey = new long[orderKeys];
+        this.highestNumberByOrderKey = new long[orderKeys];
     }
 
     String topic() {
@@ -51,47 +51,47 @@ final class MessageTracker {
 
     /** Reverts the last {@link #beginSend}, whose message was never sent. */
     synchronized void cancelSend() {
-        remove(--sentCount);
+        removeFromUnconsumed(--sentCount);
     }
 
-    synchronized void acknowledged() {
+    synchronized void onSendAcked() {
         ackedCount++;
     }
 
     /** Records an acknowledgement for a topic with one queue per order key, where the number determines the offset. */
-    synchronized void acknowledged(long number, long offset) {
+    synchronized void onSendAcked(long number, long offset) {
         ackedCount++;
-        if (failed == 0 && offset != number / highestByKey.length) {
-            report("stored at a wrong offset", number);
+        if (failedSends == 0 && offset != number / highestNumberByOrderKey.length) {
+            reportAnomaly("stored at a wrong offset", number);
         }
     }
 
     /** Records a failed send. If the message is delivered anyway, it counts as a duplicate. */
-    synchronized void failed(long number, Exception cause) {
-        failed++;
-        remove(number);
-        report("failed sends", cause);
+    synchronized void onSendFailed(long number, Exception cause) {
+        failedSends++;
+        removeFromUnconsumed(number);
+        reportAnomaly("failed sends", cause);
     }
 
     /** @param number the message's number, or a negative value if its body is corrupt */
-    synchronized void consumed(long number) {
+    synchronized void onConsumed(long number) {
         if (number < 0 || number >= sentCount) {
-            report("corrupt or never sent", number);
-        } else if (!remove(number)) {
+            reportAnomaly("corrupt or never sent", number);
+        } else if (!removeFromUnconsumed(number)) {
             duplicates++;
         } else {
             consumedCount++;
-            if (highestByKey.length > 0) {
-                int key = (int) (number % highestByKey.length);
-                if (number < highestByKey[key]) {
-                    report("out of order", number);
+            if (highestNumberByOrderKey.length > 0) {
+                int key = (int) (number % highestNumberByOrderKey.length);
+                if (number < highestNumberByOrderKey[key]) {
+                    reportAnomaly("out of order", number);
                 }
-                highestByKey[key] = Math.max(highestByKey[key], number);
+                highestNumberByOrderKey[key] = Math.max(highestNumberByOrderKey[key], number);
             }
         }
     }
 
-    private boolean remove(long number) {
+    private boolean removeFromUnconsumed(long number) {
         BitSet page = unconsumedPages.get(number / PAGE_BITS);
         int bit = (int) (number % PAGE_BITS);
         if (page == null || !page.get(bit)) {
@@ -105,13 +105,13 @@ final class MessageTracker {
     }
 
     /** Counts a violation, and keeps the first example of each kind. */
-    synchronized void report(String kind, Object example) {
+    synchronized void reportAnomaly(String kind, Object example) {
         anomalies.merge(
                 kind, new Anomaly(1, example.toString()), (old, next) -> new Anomaly(old.count + 1, old.firstExample));
     }
 
     /** Returns the number of consumed messages, or of acknowledged messages if the topic has no consumer. */
-    synchronized long progress() {
+    synchronized long completedMessageCount() {
         return hasConsumer ? consumedCount : ackedCount;
     }
 
@@ -120,7 +120,7 @@ final class MessageTracker {
     }
 
     synchronized boolean isComplete() {
-        return ackedCount + failed == sentCount && unconsumedPages.isEmpty();
+        return ackedCount + failedSends == sentCount && unconsumedPages.isEmpty();
     }
 
     /** Returns the violations. Call this after the consumer has had time to catch up. */
@@ -129,7 +129,7 @@ final class MessageTracker {
         anomalies.forEach((kind, anomaly) ->
                 found.add(topic + ": " + anomaly.count + " " + kind + ", first: " + anomaly.firstExample));
         if (!isComplete()) {
-            found.add(topic + ": " + backlog() + " not consumed, " + (sentCount - ackedCount - failed)
+            found.add(topic + ": " + backlog() + " not consumed, " + (sentCount - ackedCount - failedSends)
                     + " still in flight");
         }
         return found;

@@ -9,13 +9,17 @@ import java.util.regex.Pattern;
  * The state of one replica at the end of an interval.
  *
  * @param metrics the value of each series, by its name and labels
- * @param anonymousMib the anonymous resident memory, which excludes the page cache; 0 if the process has exited
+ * @param anonymousMemoryMib the anonymous resident memory, which excludes the page cache; 0 if the process has exited
  * @param heapMib the lowest heap use after a collection, in the latest interval that had a collection
  * @param peakHeapMib the highest heap use since the process started
- * @param pauseMillis the longest JVM pause in the interval, including the time to reach the safepoint
+ * @param jvmPauseMillis the longest JVM pause in the interval, including the time to reach the safepoint
  */
 record ReplicaSample(
-        Map<String, Double> metrics, double anonymousMib, double heapMib, double peakHeapMib, double pauseMillis) {
+        Map<String, Double> metrics,
+        double anonymousMemoryMib,
+        double heapMib,
+        double peakHeapMib,
+        double jvmPauseMillis) {
 
     private static final Pattern REJECTED_SENDS = Pattern.compile("argosy_refused_total.*method=\"(Produce|\\w*Send)");
 

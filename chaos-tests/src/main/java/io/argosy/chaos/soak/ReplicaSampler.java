@@ -15,10 +15,10 @@ import java.util.stream.DoubleStream;
 /** Reads the metrics, the resident memory and the GC log of one replica. */
 final class ReplicaSampler {
 
-    private static final Pattern SERIES = Pattern.compile(
+    private static final Pattern METRIC_SERIES_PATTERN = Pattern.compile(
             "^(argosy_(?:refused|backup|raft_(?:term|first|step|elections)|log_bytes)\\S*) (\\S+)$", Pattern.MULTILINE);
-    private static final Pattern ANONYMOUS_KIB = Pattern.compile("RssAnon:\\s+(\\d+)");
-    private static final Pattern PAUSE_NANOS = Pattern.compile("Total: (\\d+) ns");
+    private static final Pattern ANONYMOUS_MEMORY_PATTERN = Pattern.compile("RssAnon:\\s+(\\d+)");
+    private static final Pattern JVM_PAUSE_PATTERN = Pattern.compile("Total: (\\d+) ns");
 
     /** The heap use before and after a collection. Only ZGC logs the percentage. */
     private static final Pattern GC_HEAP_PATTERN = Pattern.compile("(\\d+)M(?:\\(\\d+%\\))?->(\\d+)M");
@@ -46,20 +46,22 @@ final class ReplicaSampler {
     /** Takes a sample. A replica that has exited keeps its last metrics. */
     ReplicaSample sample() throws IOException {
         Path status = Path.of("/proc", pid, "status");
-        double anonymousMib = values(ANONYMOUS_KIB, 1, Files.exists(status) ? Files.readString(status) : "")
-                        .sum()
-                / 1024;
+        double anonymousMib =
+                matchedValues(ANONYMOUS_MEMORY_PATTERN, 1, Files.exists(status) ? Files.readString(status) : "")
+                                .sum()
+                        / 1024;
         PollingWaiter.await("the metrics of replica " + replica, () -> {
             String text = cluster.metrics(replica);
-            SERIES.matcher(text)
+            METRIC_SERIES_PATTERN
+                    .matcher(text)
                     .results()
                     .forEach(result -> metrics.put(result.group(1).intern(), Double.valueOf(result.group(2))));
             return !text.isEmpty() || anonymousMib == 0 || !Files.exists(status);
         });
         String log = newLogLines();
-        heapMib = values(GC_HEAP_PATTERN, 2, log).min().orElse(heapMib);
-        peakHeapMib = values(GC_HEAP_PATTERN, 1, log).reduce(peakHeapMib, Math::max);
-        double pauseMillis = values(PAUSE_NANOS, 1, log).max().orElse(0) / 1e6;
+        heapMib = matchedValues(GC_HEAP_PATTERN, 2, log).min().orElse(heapMib);
+        peakHeapMib = matchedValues(GC_HEAP_PATTERN, 1, log).reduce(peakHeapMib, Math::max);
+        double pauseMillis = matchedValues(JVM_PAUSE_PATTERN, 1, log).max().orElse(0) / 1e6;
         return new ReplicaSample(Map.copyOf(metrics), anonymousMib, heapMib, peakHeapMib, pauseMillis);
     }
 
@@ -78,7 +80,7 @@ final class ReplicaSampler {
         PollingWaiter.await(
                 "the GC log of replica " + replica,
                 () -> GC_HEAP_PATTERN.matcher(log.append(newLogLines())).find());
-        return values(GC_HEAP_PATTERN, 2, log).min().orElseThrow();
+        return matchedValues(GC_HEAP_PATTERN, 2, log).min().orElseThrow();
     }
 
     private String newLogLines() throws IOException {
@@ -91,7 +93,7 @@ final class ReplicaSampler {
         }
     }
 
-    private static DoubleStream values(Pattern pattern, int group, CharSequence text) {
+    private static DoubleStream matchedValues(Pattern pattern, int group, CharSequence text) {
         return pattern.matcher(text).results().mapToDouble(result -> Double.parseDouble(result.group(group)));
     }
 }

@@ -109,17 +109,18 @@ public final class Soak implements Callable<Integer> {
     }
 
     private void run(SoakClients clients, Path directory) throws IOException, ClientException {
-        clients.startRemoting(clusterOptions.home());
-        clients.startArgosy();
-        clients.startGrpc();
+        clients.startRemotingClients(clusterOptions.home());
+        clients.startArgosyClients();
+        clients.startGrpcClients();
         for (MessageTracker tracker : clients.trackers()) {
-            PollingWaiter.await("the first message of topic " + tracker.topic(), () -> tracker.progress() > 0);
+            PollingWaiter.await(
+                    "the first message of topic " + tracker.topic(), () -> tracker.completedMessageCount() > 0);
         }
         List<ReplicaSample> initial = sampleReplicas();
         clients.startMainLoad(queues, rate, warmUpSeconds * 0.75, unread);
         long startNanos = System.nanoTime();
         System.out.println("the load started at " + Instant.now());
-        samples.add(new SoakSample(0, 0, 0, 0, 0, progress(clients), initial));
+        samples.add(new SoakSample(0, 0, 0, 0, 0, completedMessageCounts(clients), initial));
         Path csv = Files.writeString(directory.resolve("soak.csv"), SoakReport.csvHeader());
         double seconds = 0;
         while (seconds < warmUpSeconds + 60.0 * minutes) {
@@ -140,10 +141,10 @@ public final class Soak implements Callable<Integer> {
                     clients.trackers().stream()
                             .mapToLong(MessageTracker::backlog)
                             .sum(),
-                    progress(clients),
+                    completedMessageCounts(clients),
                     sampleReplicas());
             samples.add(sample);
-            System.out.println(SoakReport.progress(samples));
+            System.out.println(SoakReport.formatProgressLine(samples));
             Files.writeString(csv, SoakReport.csvRow(sample), StandardOpenOption.APPEND);
         }
         Files.writeString(directory.resolve("soak.svg"), SoakReport.svg(samples, warmUpSeconds));
@@ -166,7 +167,7 @@ public final class Soak implements Callable<Integer> {
                 longestPauseMillis(rules.samplesAfterWarmUp(samples)),
                 longestPauseMillis(samples));
         for (int i = 0; i < samplers.size(); i++) {
-            if (end.get(i).anonymousMib() == 0) {
+            if (end.get(i).anonymousMemoryMib() == 0) {
                 continue;
             }
             for (SoakRules.MemoryGrowth growth :
@@ -181,13 +182,14 @@ public final class Soak implements Callable<Integer> {
 
     private static double longestPauseMillis(List<SoakSample> samples) {
         return samples.stream()
-                .mapToDouble(sample -> sample.max(ReplicaSample::pauseMillis))
+                .mapToDouble(sample -> sample.maxOverReplicas(ReplicaSample::jvmPauseMillis))
                 .max()
                 .orElseThrow();
     }
 
-    private static Map<String, Long> progress(SoakClients clients) {
-        return clients.trackers().stream().collect(Collectors.toMap(MessageTracker::topic, MessageTracker::progress));
+    private static Map<String, Long> completedMessageCounts(SoakClients clients) {
+        return clients.trackers().stream()
+                .collect(Collectors.toMap(MessageTracker::topic, MessageTracker::completedMessageCount));
     }
 
     private List<ReplicaSample> sampleReplicas() throws IOException {

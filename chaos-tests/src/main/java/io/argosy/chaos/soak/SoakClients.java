@@ -77,13 +77,13 @@ final class SoakClients {
         return latencyMicros.getIntervalHistogram();
     }
 
-    void startArgosy() {
+    void startArgosyClients() {
         MessageTracker tracker = createTopic(new MessageTracker("argosy", 0, true), ORDER_KEYS, "normal");
         String topic = tracker.topic();
         resources.push(client.pushConsumer(topic)
                 .subscribe(topic)
                 .listener(message -> {
-                    tracker.consumed(numberOf(message.bodyBuffer()));
+                    tracker.onConsumed(messageNumberOf(message.bodyBuffer()));
                     return ConsumeResult.SUCCESS;
                 })
                 .build());
@@ -91,13 +91,13 @@ final class SoakClients {
         sendSequentially(tracker, number -> producer.send(Message.of(topic, body(number))));
     }
 
-    void startGrpc() throws ClientException {
+    void startGrpcClients() throws ClientException {
         MessageTracker tracker = createTopic(new MessageTracker("grpc", ORDER_KEYS, true), ORDER_KEYS, "fifo");
         String topic = tracker.topic();
         var factory = new RocketMqClientFactory(cluster.endpoints(), false, Duration.ofSeconds(30));
         // This consumer ends with the process, because closing it waits for its long polls.
         factory.pushConsumer(topic, topic, message -> {
-            tracker.consumed(numberOf(message.getBody()));
+            tracker.onConsumed(messageNumberOf(message.getBody()));
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         });
         var producer = factory.producer(topic);
@@ -108,7 +108,7 @@ final class SoakClients {
     }
 
     /** Starts the remoting client in its own small JVM, because its libraries conflict with those of this process. */
-    void startRemoting(Path home) throws IOException {
+    void startRemotingClients(Path home) throws IOException {
         MessageTracker tracker = createTopic(new MessageTracker("remoting", ORDER_KEYS, true), ORDER_KEYS, "normal");
         Process process = RemotingProgramCommand.of(
                         home, cluster.directory(), cluster.endpoints(), "-Dpause=" + PAUSE_MILLIS)
@@ -122,17 +122,17 @@ final class SoakClients {
         // The program begins each send after the previous acknowledgement, and retries a failed send.
         tracker.beginSend();
         AtomicBoolean stopRequested = new AtomicBoolean();
-        repeat(tracker, () -> !closed, () -> {
+        startLoopThread(tracker, () -> !closed, () -> {
             String line = Objects.requireNonNull(output.readLine(), "the remoting client has exited");
             String[] words = line.split("\t", -1);
             switch (words[0]) {
                 case "> acked" -> {
                     tracker.beginSend();
-                    tracker.acknowledged();
+                    tracker.onSendAcked();
                 }
                 case "> stopped" -> tracker.cancelSend();
-                case "> got" -> tracker.consumed(Long.parseLong(words[2].substring("key0-".length())));
-                case "> refused", "> failed" -> tracker.report("client errors", line);
+                case "> got" -> tracker.onConsumed(Long.parseLong(words[2].substring("key0-".length())));
+                case "> refused", "> failed" -> tracker.reportAnomaly("client errors", line);
                 default -> {}
             }
             if (!sending && !stopRequested.getAndSet(true)) {
@@ -152,7 +152,7 @@ final class SoakClients {
                 .buffer(64 << 20, Duration.ofSeconds(30))
                 .build();
         long startNanos = System.nanoTime();
-        senders.add(repeat(tracker, () -> sending, () -> {
+        senders.add(startLoopThread(tracker, () -> sending, () -> {
             long number = tracker.beginSend();
             double atFullRate = (double) number / rate;
             double dueSeconds = atFullRate < rampSeconds / 2
@@ -170,12 +170,12 @@ final class SoakClients {
                 public void stored(SendReceipt receipt) {
                     // Measuring from the scheduled time includes the time for which the producer was blocked.
                     latencyMicros.recordValue((System.nanoTime() - dueNanos) / 1000);
-                    tracker.acknowledged(number, receipt.queueOffset());
+                    tracker.onSendAcked(number, receipt.queueOffset());
                 }
 
                 @Override
                 public void failed(ArgosyException failure) {
-                    tracker.failed(number, failure);
+                    tracker.onSendFailed(number, failure);
                 }
             });
         }));
@@ -184,11 +184,11 @@ final class SoakClients {
     private void startPullConsumer(MessageTracker tracker) {
         PullConsumer consumer = client.pullConsumer(tracker.topic()).build();
         consumer.assignTopic(tracker.topic());
-        repeat(tracker, () -> !closed, () -> {
+        startLoopThread(tracker, () -> !closed, () -> {
             long commitNanos = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - commitNanos < 0) {
                 consumer.poll(Duration.ofMillis(200))
-                        .forEach(message -> tracker.consumed(numberOf(message.bodyBuffer())));
+                        .forEach(message -> tracker.onConsumed(messageNumberOf(message.bodyBuffer())));
             }
             consumer.commit();
         });
@@ -201,26 +201,26 @@ final class SoakClients {
     }
 
     private void sendSequentially(MessageTracker tracker, Send send) {
-        senders.add(repeat(tracker, () -> sending, () -> {
+        senders.add(startLoopThread(tracker, () -> sending, () -> {
             long number = tracker.beginSend();
             try {
                 send.send(number);
-                tracker.acknowledged();
+                tracker.onSendAcked();
             } catch (ArgosyException | ClientException e) {
-                tracker.failed(number, e);
+                tracker.onSendFailed(number, e);
             }
             PollingWaiter.pause(PAUSE_MILLIS);
         }));
     }
 
     /** Repeats a step on a new thread while the condition holds. An exception is a violation. */
-    private static Thread repeat(MessageTracker tracker, BooleanSupplier condition, Step step) {
+    private static Thread startLoopThread(MessageTracker tracker, BooleanSupplier condition, Step step) {
         Thread thread = DaemonThreads.named("soak-" + tracker.topic()).newThread(() -> {
             while (condition.getAsBoolean()) {
                 try {
                     step.run();
                 } catch (Exception e) {
-                    tracker.report("client errors", e);
+                    tracker.reportAnomaly("client errors", e);
                     PollingWaiter.pause(PAUSE_MILLIS);
                 }
             }
@@ -234,7 +234,7 @@ final class SoakClients {
     }
 
     /** Returns the number in a message body, or -1 if the body is corrupt. */
-    private long numberOf(ByteBuffer body) {
+    private long messageNumberOf(ByteBuffer body) {
         if (body.remaining() != BODY_BYTES) {
             return -1;
         }

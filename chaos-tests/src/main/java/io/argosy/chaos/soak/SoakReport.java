@@ -20,9 +20,9 @@ final class SoakReport {
             List.of(
                     new Series("send_p99_ms", SoakSample::p99Millis),
                     new Series("send_max_ms", SoakSample::maxMillis),
-                    new Series("jvm_pause_ms", sample -> sample.max(ReplicaSample::pauseMillis))),
-            perReplica("heap_after_gc_mib", ReplicaSample::heapMib),
-            perReplica("anonymous_mib", ReplicaSample::anonymousMib),
+                    new Series("jvm_pause_ms", sample -> sample.maxOverReplicas(ReplicaSample::jvmPauseMillis))),
+            seriesPerReplica("heap_after_gc_mib", ReplicaSample::heapMib),
+            seriesPerReplica("anonymous_mib", ReplicaSample::anonymousMemoryMib),
             List.of(
                     new Series("log_mib", sample -> sample.maxMetric("argosy_log_bytes") / (1 << 20)),
                     new Series("backup_mib", sample -> sample.maxMetric("argosy_backup_size_bytes") / (1 << 20))),
@@ -33,7 +33,7 @@ final class SoakReport {
 
     private SoakReport() {}
 
-    private static List<Series> perReplica(String name, ToDoubleFunction<ReplicaSample> value) {
+    private static List<Series> seriesPerReplica(String name, ToDoubleFunction<ReplicaSample> value) {
         return IntStream.range(0, 3)
                 .mapToObj(i -> new Series(
                         name + "_" + (i + 1),
@@ -42,22 +42,22 @@ final class SoakReport {
     }
 
     /** Describes the newest sample, with the highest value of any replica. */
-    static String progress(List<SoakSample> samples) {
+    static String formatProgressLine(List<SoakSample> samples) {
         SoakSample now = samples.get(samples.size() - 1);
         return String.format(
                 Locale.ROOT,
                 "%5.0f s %6.0f/s  p99 %4.0f ms  backlog %d  rejected %d  term %d  trims %d  pause %.0f ms"
                         + "  heap %.0f MiB  anonymous %.0f MiB  backup lag %.0f s",
-                now.seconds(),
+                now.elapsedSeconds(),
                 now.rate(),
                 now.p99Millis(),
                 now.backlog(),
                 now.rejectedSends(),
                 now.term(),
                 SoakRules.trimCount(samples),
-                now.max(ReplicaSample::pauseMillis),
-                now.max(ReplicaSample::heapMib),
-                now.max(ReplicaSample::anonymousMib),
+                now.maxOverReplicas(ReplicaSample::jvmPauseMillis),
+                now.maxOverReplicas(ReplicaSample::heapMib),
+                now.maxOverReplicas(ReplicaSample::anonymousMemoryMib),
                 now.maxMetric("argosy_backup_lag_seconds"));
     }
 
@@ -72,12 +72,12 @@ final class SoakReport {
         return PANELS.stream()
                 .flatMap(List::stream)
                 .map(series -> String.format(Locale.ROOT, "%.1f", series.value.applyAsDouble(sample)))
-                .collect(Collectors.joining(",", Math.round(sample.seconds()) + ",", "\n"));
+                .collect(Collectors.joining(",", Math.round(sample.elapsedSeconds()) + ",", "\n"));
     }
 
     /** Plots the samples, and shades the warm-up. */
     static String svg(List<SoakSample> samples, int warmUpSeconds) {
-        double seconds = samples.get(samples.size() - 1).seconds();
+        double seconds = samples.get(samples.size() - 1).elapsedSeconds();
         Formatter svg = new Formatter(Locale.ROOT);
         svg.format("""
                 <svg xmlns="http://www.w3.org/2000/svg" width="900" height="%d" font-family="sans-serif" font-size="12">
@@ -102,7 +102,8 @@ final class SoakReport {
                 for (SoakSample sample : samples) {
                     svg.format(
                             "%.1f,%.1f ",
-                            800 * sample.seconds() / seconds, 120 * (1 - series.value.applyAsDouble(sample) / top));
+                            800 * sample.elapsedSeconds() / seconds,
+                            120 * (1 - series.value.applyAsDouble(sample) / top));
                 }
                 svg.format("'/>%n");
             }

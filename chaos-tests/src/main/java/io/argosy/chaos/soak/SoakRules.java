@@ -13,13 +13,13 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
 
     private static final double RATE_FRACTION_MIN = 0.98;
     private static final int BACKUP_LAG_SECONDS_MAX = 30;
-    private static final int BACKUP_ARCHIVING = 2;
+    private static final int BACKUP_STATE_ARCHIVING = 2;
     private static final Pattern ROLE_CHANGES = Pattern.compile("argosy_raft_(step_downs|elections)_total");
 
     /** Returns the samples of the intervals that began after the warm-up. */
     List<SoakSample> samplesAfterWarmUp(List<SoakSample> samples) {
         return samples.stream()
-                .filter(sample -> sample.seconds() >= warmUpSeconds)
+                .filter(sample -> sample.elapsedSeconds() >= warmUpSeconds)
                 .skip(1)
                 .toList();
     }
@@ -29,11 +29,11 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
         double sends = 0;
         for (int i = first; i < samples.size(); i++) {
             sends += samples.get(i).rate()
-                    * (samples.get(i).seconds() - samples.get(i - 1).seconds());
+                    * (samples.get(i).elapsedSeconds() - samples.get(i - 1).elapsedSeconds());
         }
         return sends
-                / (samples.get(samples.size() - 1).seconds()
-                        - samples.get(first - 1).seconds());
+                / (samples.get(samples.size() - 1).elapsedSeconds()
+                        - samples.get(first - 1).elapsedSeconds());
     }
 
     /** Returns the number of intervals in which the start of the log advanced, on the replica with the fewest. */
@@ -53,7 +53,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
         for (int i = 0; i < end.size(); i++) {
             ReplicaSample replica = end.get(i);
             String name = "replica " + (i + 1);
-            if (replica.anonymousMib() == 0) {
+            if (replica.anonymousMemoryMib() == 0) {
                 found.add(name + " exited");
             }
             if (!replica.rejectedSends().isEmpty()) {
@@ -71,9 +71,9 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
             found.add("too few trims: " + trimCount(samples) + " instead of " + trimsMin);
         }
         List<SoakSample> measured = samplesAfterWarmUp(samples);
-        for (String topic : samples.get(0).progress().keySet()) {
+        for (String topic : samples.get(0).completedMessageCounts().keySet()) {
             if (measured.stream()
-                            .map(sample -> sample.progress().get(topic))
+                            .map(sample -> sample.completedMessageCounts().get(topic))
                             .distinct()
                             .count()
                     < measured.size()) {
@@ -81,15 +81,16 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
             }
         }
         measured.stream()
-                .filter(sample -> sample.maxMetric("argosy_backup_state") != BACKUP_ARCHIVING
+                .filter(sample -> sample.maxMetric("argosy_backup_state") != BACKUP_STATE_ARCHIVING
                         || sample.maxMetric("argosy_backup_lag_seconds") > BACKUP_LAG_SECONDS_MAX
                         || sample.maxMetric("argosy_backup_gaps_total") > 0
                         || sample.maxMetric("argosy_backup_broken") > 0)
                 .findFirst()
-                .ifPresent(first -> found.add("the backup lagged or failed at " + Math.round(first.seconds()) + " s: "
-                        + first.replicas().stream()
-                                .map(sample -> sample.positiveSeries(Pattern.compile("argosy_backup")))
-                                .toList()));
+                .ifPresent(first ->
+                        found.add("the backup lagged or failed at " + Math.round(first.elapsedSeconds()) + " s: "
+                                + first.replicas().stream()
+                                        .map(sample -> sample.positiveSeries(Pattern.compile("argosy_backup")))
+                                        .toList()));
         return found;
     }
 
@@ -137,8 +138,8 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
                         liveHeapMib),
                 new MemoryGrowth(
                         "anonymous memory of replica " + (replica + 1),
-                        median(middle, replica, ReplicaSample::anonymousMib),
-                        median(last, replica, ReplicaSample::anonymousMib) - peakRise));
+                        median(middle, replica, ReplicaSample::anonymousMemoryMib),
+                        median(last, replica, ReplicaSample::anonymousMemoryMib) - peakRise));
     }
 
     private static double median(List<SoakSample> samples, int replica, ToDoubleFunction<ReplicaSample> value) {

@@ -7,26 +7,26 @@ import java.util.function.ToDoubleFunction;
 /**
  * The measurements of one interval.
  *
- * @param seconds the end of the interval, since the start of the main load
+ * @param elapsedSeconds the end of the interval, since the start of the main load
  * @param rate the acknowledged sends per second to the main topic
  * @param backlog the messages that were sent and are still to be consumed
- * @param progress {@link MessageTracker#progress} by topic
+ * @param completedMessageCounts {@link MessageTracker#completedMessageCount} by topic
  */
 record SoakSample(
-        double seconds,
+        double elapsedSeconds,
         double rate,
         double p99Millis,
         double maxMillis,
         long backlog,
-        Map<String, Long> progress,
+        Map<String, Long> completedMessageCounts,
         List<ReplicaSample> replicas) {
 
-    double max(ToDoubleFunction<ReplicaSample> value) {
+    double maxOverReplicas(ToDoubleFunction<ReplicaSample> value) {
         return replicas.stream().mapToDouble(value).max().orElseThrow();
     }
 
     double maxMetric(String series) {
-        return max(replica -> replica.metric(series));
+        return maxOverReplicas(replica -> replica.metric(series));
     }
 
     long rejectedSends() {

@@ -27,7 +27,7 @@ class FaultyDiskTest {
     private FaultControlFile faults;
 
     @BeforeEach
-    void name() {
+    void setUpFiles() {
         file = directory.resolve("log");
         faults = new FaultControlFile(directory.resolve("broker-1.yaml"));
     }

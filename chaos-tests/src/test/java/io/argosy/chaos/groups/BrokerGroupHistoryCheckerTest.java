@@ -16,8 +16,8 @@ final class BrokerGroupHistoryCheckerTest {
 
     private final BrokerGroupHistoryChecker checker = new BrokerGroupHistoryChecker(Set.of(ConsumerType.OWN), 70_000);
 
-    private void storedAt(String body, long ackedMillis, StoredLocation... places) {
-        checker.acked("own", body, ackedMillis);
+    private void recordStoredMessage(String body, long ackedMillis, StoredLocation... places) {
+        checker.onSendAcked("own", body, ackedMillis);
         for (StoredLocation place : places) {
             checker.onConsumed(body, place, ackedMillis);
         }
@@ -27,36 +27,36 @@ final class BrokerGroupHistoryCheckerTest {
     void onlyMessagesInFlightDuringTheOutageMayBeInBothGroups() {
         checker.onKillStarted(1_000);
         checker.onGroupDown(1_100);
-        storedAt("comes again", 500, FIRST_LOCATION, FIRST_LOCATION);
-        storedAt("repeated", 3_000, FIRST_LOCATION, SECOND_LOCATION);
+        recordStoredMessage("comes again", 500, FIRST_LOCATION, FIRST_LOCATION);
+        recordStoredMessage("repeated", 3_000, FIRST_LOCATION, SECOND_LOCATION);
         assertThat(checker.verdict().passed()).isTrue();
 
-        storedAt("before", 999, FIRST_LOCATION, SECOND_LOCATION);
-        storedAt("long after", 60_000, FIRST_LOCATION, SECOND_LOCATION);
-        storedAt("in one group", 3_000, FIRST_LOCATION, new StoredLocation("g1", 1, 0, "id"));
-        storedAt("with two ids", 3_000, FIRST_LOCATION, new StoredLocation("g2", 0, 0, "other"));
+        recordStoredMessage("before", 999, FIRST_LOCATION, SECOND_LOCATION);
+        recordStoredMessage("long after", 60_000, FIRST_LOCATION, SECOND_LOCATION);
+        recordStoredMessage("in one group", 3_000, FIRST_LOCATION, new StoredLocation("g1", 1, 0, "id"));
+        recordStoredMessage("with two ids", 3_000, FIRST_LOCATION, new StoredLocation("g2", 0, 0, "other"));
 
         assertThat(checker.verdict().anomalies()).isEqualTo(Map.of(GuaranteeViolation.TWICE, 4L));
     }
 
     @Test
     void excessiveAckGapDuringAGroupOutageFailsTheRun() {
-        storedAt("first", 1, FIRST_LOCATION);
-        storedAt("long after, but before the death", 100_000, FIRST_LOCATION);
+        recordStoredMessage("first", 1, FIRST_LOCATION);
+        recordStoredMessage("long after, but before the death", 100_000, FIRST_LOCATION);
         checker.onKillStarted(101_000);
-        storedAt("at the limit", 170_000, FIRST_LOCATION);
+        recordStoredMessage("at the limit", 170_000, FIRST_LOCATION);
         assertThat(checker.verdict().passed()).isTrue();
 
-        storedAt("over it", 240_001, FIRST_LOCATION);
+        recordStoredMessage("over it", 240_001, FIRST_LOCATION);
 
         BrokerGroupHistoryChecker.CheckResult verdict = checker.verdict();
         assertThat(verdict.passed()).isFalse();
-        assertThat(verdict.examples()).singleElement().asString().contains("own", "70001 ms");
+        assertThat(verdict.violationExamples()).singleElement().asString().contains("own", "70001 ms");
     }
 
     @Test
-    void lostEarlyAndRolledBackMessagesAreDetected() {
-        storedAt("lost", 1);
+    void lostMessagesAndEarlyOrRolledBackDeliveriesAreDetected() {
+        recordStoredMessage("lost", 1);
         checker.onBacklogMessage("early", 5_000, 1);
         checker.onConsumed("early", FIRST_LOCATION, 4_999);
         checker.rolledBack("aborted");
@@ -68,11 +68,11 @@ final class BrokerGroupHistoryCheckerTest {
 
     @Test
     void sendToADrainedGroupAfterTheRouteRefreshFailsTheRun() {
-        checker.drained("g1", 1_000);
-        storedAt("in time", 30_000, FIRST_LOCATION);
+        checker.onGroupDrained("g1", 1_000);
+        recordStoredMessage("in time", 30_000, FIRST_LOCATION);
         assertThat(checker.verdict().passed()).isTrue();
 
-        storedAt("late", 40_000, FIRST_LOCATION);
+        recordStoredMessage("late", 40_000, FIRST_LOCATION);
 
         assertThat(checker.verdict().passed()).isFalse();
     }

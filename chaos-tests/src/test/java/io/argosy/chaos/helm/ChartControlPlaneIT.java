@@ -32,7 +32,7 @@ final class ChartControlPlaneIT {
     private static final String BROKER_PODS_PATH =
             CORE_API_PATH + "/pods?labelSelector=app.kubernetes.io/component%3Dbroker";
     private static final String STATEFUL_SET = "/apis/apps/v1/namespaces/mq/statefulsets/argosy-g1";
-    private static final String BOOTSTRAP_AT = "2027-01-15T09:00:00Z";
+    private static final String BOOTSTRAP_TIME = "2027-01-15T09:00:00Z";
 
     /** The first zone has the most and the largest nodes, so the scheduler would prefer it for every pod. */
     private static final List<String> NODES = List.of("a1", "a2", "a3", "a4", "a5", "b1", "b2", "c1", "c2");
@@ -57,18 +57,18 @@ final class ChartControlPlaneIT {
         api.start();
         createNamespaceNodesAndVolumes();
 
-        allPodsStartAtOnceInARestrictedNamespace();
+        assertParallelStartInRestrictedNamespace();
         assertThat(brokerNodes()).extracting(node -> node.charAt(0)).containsExactlyInAnyOrder('a', 'b', 'c');
-        theBootstrapTimeCannotChange();
-        anUpgradeRestartsOneReplicaAtATime();
-        aFailingUpgradeStopsAtTheFirstReplicaAndIsRolledBack();
-        theVolumeSizeChangesWithoutARestart();
-        aSecondEvictionIsRejected();
-        aLostVolumeGetsANewClaim();
-        fiveReplicasAreSpreadOverNodesAndZones();
-        aStoppedGroupHasOnlyItsRecoveryPod();
-        uninstallingKeepsTheClaims();
-        theApiServerAcceptsTheOptionalResources();
+        assertBootstrapTimeIsImmutable();
+        assertUpgradeRestartsReplicasSequentially();
+        assertFailingUpgradeStopsAndRollsBack();
+        assertVolumeResizesWithoutRestart();
+        assertSecondEvictionIsRejected();
+        assertLostVolumeGetsNewClaim();
+        assertReplicasSpreadOverNodesAndZones();
+        assertStoppedGroupHasOnlyRecoveryPod();
+        assertUninstallKeepsVolumeClaims();
+        assertOptionalResourcesAreAccepted();
     }
 
     private void createNamespaceNodesAndVolumes() throws Exception {
@@ -97,8 +97,8 @@ final class ChartControlPlaneIT {
         }
     }
 
-    private void allPodsStartAtOnceInARestrictedNamespace() throws Exception {
-        String values = "console.enabled=true,groups.g1.bootstrapAt=" + BOOTSTRAP_AT;
+    private void assertParallelStartInRestrictedNamespace() throws Exception {
+        String values = "console.enabled=true,groups.g1.bootstrapAt=" + BOOTSTRAP_TIME;
         String notes =
                 helm.run("install", "argosy", Helm.CHART, "--set", values).assertSucceeded();
 
@@ -111,12 +111,12 @@ final class ChartControlPlaneIT {
         awaitRollout(3);
     }
 
-    private void theBootstrapTimeCannotChange() throws Exception {
-        assertThat(upgrade("groups.g1.bootstrapAt=2027-02-01T09:00:00Z").failed())
-                .contains("must not change", BOOTSTRAP_AT);
+    private void assertBootstrapTimeIsImmutable() throws Exception {
+        assertThat(upgrade("groups.g1.bootstrapAt=2027-02-01T09:00:00Z").assertFailed())
+                .contains("must not change", BOOTSTRAP_TIME);
     }
 
-    private void anUpgradeRestartsOneReplicaAtATime() throws Exception {
+    private void assertUpgradeRestartsReplicasSequentially() throws Exception {
         upgrade("image.tag=next").assertSucceeded();
 
         awaitRollout(3);
@@ -127,7 +127,7 @@ final class ChartControlPlaneIT {
                 .containsOnly("argosy:next");
     }
 
-    private void aFailingUpgradeStopsAtTheFirstReplicaAndIsRolledBack() throws Exception {
+    private void assertFailingUpgradeStopsAndRollsBack() throws Exception {
         deletedBrokers.clear();
         upgrade("broker.config.misspelled=1").assertSucceeded();
         actAsKubeletUntil(() -> api.list(BROKER_PODS_PATH).stream().anyMatch(ChartControlPlaneIT::cannotStart));
@@ -138,7 +138,7 @@ final class ChartControlPlaneIT {
         assertThat(deletedBrokers).containsOnly("argosy-g1-2");
     }
 
-    private void theVolumeSizeChangesWithoutARestart() throws Exception {
+    private void assertVolumeResizesWithoutRestart() throws Exception {
         deletedBrokers.clear();
         api.call("DELETE", STATEFUL_SET, "propagationPolicy: Orphan");
         actAsKubeletUntil(() -> api.request("GET", STATEFUL_SET, "").statusCode() == 404);
@@ -149,7 +149,7 @@ final class ChartControlPlaneIT {
         assertThat(deletedBrokers).isEmpty();
     }
 
-    private void aSecondEvictionIsRejected() throws Exception {
+    private void assertSecondEvictionIsRejected() throws Exception {
         actAsKubeletUntil(() -> evict("argosy-g1-0").statusCode() == 201);
 
         HttpResponse<String> second = evict("argosy-g1-1");
@@ -159,7 +159,7 @@ final class ChartControlPlaneIT {
         actAsKubeletUntil(() -> deletedBrokers.contains("argosy-g1-0") && isRolledOut(3));
     }
 
-    private void aLostVolumeGetsANewClaim() throws Exception {
+    private void assertLostVolumeGetsNewClaim() throws Exception {
         String claim = CORE_API_PATH + "/persistentvolumeclaims/data-argosy-g1-1";
         JsonNode lost = api.call("DELETE", claim, "").at("/spec/volumeName");
         api.call("DELETE", CORE_API_PATH + "/pods/argosy-g1-1", "");
@@ -169,7 +169,7 @@ final class ChartControlPlaneIT {
         assertThat(api.call("GET", claim, "").at("/spec/volumeName")).isNotEqualTo(lost);
     }
 
-    private void fiveReplicasAreSpreadOverNodesAndZones() throws Exception {
+    private void assertReplicasSpreadOverNodesAndZones() throws Exception {
         upgrade("groups.g1.replicas=5").assertSucceeded();
 
         awaitRollout(5);
@@ -181,7 +181,7 @@ final class ChartControlPlaneIT {
         }
     }
 
-    private void aStoppedGroupHasOnlyItsRecoveryPod() throws Exception {
+    private void assertStoppedGroupHasOnlyRecoveryPod() throws Exception {
         upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}").assertSucceeded();
 
         actAsKubeletUntil(() -> api.list(BROKER_PODS_PATH).isEmpty()
@@ -194,7 +194,7 @@ final class ChartControlPlaneIT {
                 .doesNotContain("argosy-g1-0-recovery");
     }
 
-    private void uninstallingKeepsTheClaims() throws Exception {
+    private void assertUninstallKeepsVolumeClaims() throws Exception {
         helm.run("uninstall", "argosy").assertSucceeded();
 
         actAsKubeletUntil(() -> api.list(CORE_API_PATH + "/pods").isEmpty());
@@ -206,7 +206,7 @@ final class ChartControlPlaneIT {
     }
 
     /** Omits the custom resources, because their definitions are not installed. */
-    private void theApiServerAcceptsTheOptionalResources() throws Exception {
+    private void assertOptionalResourcesAreAccepted() throws Exception {
         Programs.Result result = helm.runWithValues(
                 Files.readString(ChartRenderingIT.ALL_OPTIONS_FILE),
                 "install",

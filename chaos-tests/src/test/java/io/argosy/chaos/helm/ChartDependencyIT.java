@@ -90,12 +90,14 @@ final class ChartDependencyIT {
 
     @Test
     void conflictingSubchartsAreRejected() throws Exception {
-        assertThat(render("second: {enabled: true}").failed()).contains("its own nameOverride");
+        assertThat(render("second: {enabled: true}").assertFailed()).contains("its own nameOverride");
         assertThat(render("second: {enabled: true, nameOverride: b, fullnameOverride: shop-argosy}")
-                        .failed())
+                        .assertFailed())
                 .contains("its own fullnameOverride");
-        assertThat(render("second: {enabled: true, nameOverride: b}").failed()).contains("its own clusterSecret");
-        assertThat(render("newer: {enabled: true, nameOverride: b}").failed()).contains("the same chart version");
+        assertThat(render("second: {enabled: true, nameOverride: b}").assertFailed())
+                .contains("its own clusterSecret");
+        assertThat(render("newer: {enabled: true, nameOverride: b}").assertFailed())
+                .contains("the same chart version");
     }
 
     @Test

@@ -63,7 +63,7 @@ final class ChartProcessesIT {
         helm = new Helm(directory);
         cluster = new PodRunner(directory);
         Files.writeString(
-                cluster.secret("argosy").resolve("cluster.secret"),
+                cluster.secretDirectory("argosy").resolve("cluster.secret"),
                 UUID.randomUUID().toString());
     }
 
@@ -78,12 +78,12 @@ final class ChartProcessesIT {
         createCertificate();
         upgrade("broker.address=shared,logFormat=json,tls.secretName=tls,tls.caEntry=tls.crt,tls.required=true");
         Load load = new Load();
-        assertThat(runCli("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
+        assertThat(runCli("produce orders -m anonymous").assertFailed()).contains("UNAUTHORIZED");
 
         int leader = raftStatus().get("leaderId").asInt();
         String pod = "argosy-g1-" + (leader - 1);
         cluster.delete(pod);
-        cluster.deleteClaim("data-" + pod);
+        cluster.deleteVolumeClaim("data-" + pod);
         upgrade("");
 
         assertHooksSucceeded(1);
@@ -145,8 +145,8 @@ final class ChartProcessesIT {
         for (int ordinal = 0; ordinal < 3; ordinal++) {
             cluster.kill("argosy-g1-" + ordinal);
         }
-        cluster.deleteClaim("data-argosy-g1-1");
-        cluster.deleteClaim("data-argosy-g1-2");
+        cluster.deleteVolumeClaim("data-argosy-g1-1");
+        cluster.deleteVolumeClaim("data-argosy-g1-2");
 
         upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}");
         String recover =
@@ -174,7 +174,7 @@ final class ChartProcessesIT {
         assertHooksSucceeded(3);
         runCli("backup hand-over --cancel").assertSucceeded();
         assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
-        assertThat(runCli("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
+        assertThat(runCli("produce orders -m anonymous").assertFailed()).contains("UNAUTHORIZED");
     }
 
     /** A producer that sends numbered messages to the topic orders as the user app. */
@@ -241,7 +241,7 @@ final class ChartProcessesIT {
         JsonNode names = helm.render("{broker: {address: shared}, groups: {g2: {}}, tls: {issuerRef: {name: ca}}}")
                 .get("Certificate", "argosy")
                 .at("/spec/dnsNames");
-        Path secret = cluster.secret("tls");
+        Path secret = cluster.secretDirectory("tls");
         String request = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=argosy"
                 + " -addext subjectAltName=DNS:" + String.join(",DNS:", Manifests.texts(names));
         List<String> command = Programs.concat(

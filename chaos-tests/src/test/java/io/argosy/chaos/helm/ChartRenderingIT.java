@@ -280,7 +280,7 @@ final class ChartRenderingIT {
             tls: {secretName: a, issuerRef: {name: b}}              | set only one
             """)
     void invalidValuesAreRejectedWithTheirCause(String values, String cause) throws Exception {
-        assertThat(helm.runWithValues(values, "template", "argosy", Helm.CHART).failed())
+        assertThat(helm.runWithValues(values, "template", "argosy", Helm.CHART).assertFailed())
                 .contains(cause);
     }
 

@@ -29,7 +29,7 @@ final class Pod implements AutoCloseable {
 
     private final JsonNode manifest;
     private final JsonNode container;
-    private final Path cluster;
+    private final Path clusterDirectory;
     private final Path directory;
     private final Namespaces sandbox;
     private final List<Process> processes = new ArrayList<>();
@@ -37,12 +37,12 @@ final class Pod implements AutoCloseable {
     private String readiness = "not probed";
     private boolean ready;
 
-    /** @param cluster the directory with {@code secrets/NAME/KEY} and {@code claims/NAME} */
-    Pod(JsonNode manifest, Path cluster) throws IOException {
+    /** @param clusterDirectory the directory with {@code secrets/NAME/KEY} and {@code claims/NAME} */
+    Pod(JsonNode manifest, Path clusterDirectory) throws IOException {
         this.manifest = manifest;
-        this.cluster = cluster;
+        this.clusterDirectory = clusterDirectory;
         container = manifest.at("/spec/containers/0");
-        directory = Files.createTempDirectory(cluster, name() + "-");
+        directory = Files.createTempDirectory(clusterDirectory, name() + "-");
         List<String> command =
                 new ArrayList<>(List.of("unshare", "--net", "--mount", "--uts", "sh", SANDBOX.toString()));
         command.addAll(List.of(root().toString(), name(), Programs.HOME.toString(), System.getProperty("java.home")));
@@ -57,7 +57,7 @@ final class Pod implements AutoCloseable {
 
     void start(PodNetwork network, String hosts) throws IOException, InterruptedException {
         address = network.connect(sandbox);
-        setHosts(hosts);
+        writeHostsFile(hosts);
         Process main = Programs.start(commandLine(Manifests.texts(container.get("command"))), directory.resolve("log"));
         processes.add(main);
         if (!container.path("stdin").asBoolean()) {
@@ -65,7 +65,7 @@ final class Pod implements AutoCloseable {
         }
     }
 
-    void setHosts(String hosts) throws IOException {
+    void writeHostsFile(String hosts) throws IOException {
         Path next = Files.writeString(
                 directory.resolve("hosts"), "127.0.0.1 localhost\n" + address + " " + name() + "\n" + hosts);
         Files.move(next, root().resolve("etc/hosts"), StandardCopyOption.ATOMIC_MOVE);
@@ -176,7 +176,8 @@ final class Pod implements AutoCloseable {
                 "sh"));
         line.addAll(BASE_ENVIRONMENT);
         for (JsonNode variable : container.get("env")) {
-            String value = variable.has("value") ? variable.get("value").asText() : field(variable.get("valueFrom"));
+            String value =
+                    variable.has("value") ? variable.get("value").asText() : resolveFieldRef(variable.get("valueFrom"));
             line.add(variable.get("name").asText() + "=" + value);
         }
         line.add("--");
@@ -190,12 +191,13 @@ final class Pod implements AutoCloseable {
         Path path = Files.createDirectories(
                 claim.isMissingNode()
                         ? directory.resolve(volume.get("name").asText())
-                        : cluster.resolve("claims").resolve(claim.asText()));
+                        : clusterDirectory.resolve("claims").resolve(claim.asText()));
         int group = manifest.at("/spec/securityContext/fsGroup").asInt();
         Files.setAttribute(path, "unix:gid", group);
         Files.setAttribute(path, "unix:mode", 02770);
         for (JsonNode item : volume.at("/secret/items")) {
-            Path secret = cluster.resolve("secrets")
+            Path secret = clusterDirectory
+                    .resolve("secrets")
                     .resolve(volume.at("/secret/secretName").asText());
             Path file = Files.copy(
                     secret.resolve(item.get("key").asText()),
@@ -205,13 +207,13 @@ final class Pod implements AutoCloseable {
                     file, "unix:mode", volume.at("/secret/defaultMode").asInt());
         }
         for (JsonNode item : volume.at("/downwardAPI/items")) {
-            Files.writeString(path.resolve(item.get("path").asText()), field(item));
+            Files.writeString(path.resolve(item.get("path").asText()), resolveFieldRef(item));
         }
         return path;
     }
 
     /** Resolves a {@code fieldRef} such as {@code metadata.name} or {@code metadata.annotations['key']}. */
-    private String field(JsonNode source) {
+    private String resolveFieldRef(JsonNode source) {
         String[] parts = source.at("/fieldRef/fieldPath").asText().split("\\['|']", -1);
         JsonNode value = manifest.requiredAt("/" + parts[0].replace('.', '/'));
         return (parts.length == 1 ? value : value.required(parts[1])).asText();

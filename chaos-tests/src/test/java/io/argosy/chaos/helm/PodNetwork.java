@@ -18,7 +18,7 @@ final class PodNetwork implements AutoCloseable {
 
     private final Namespaces router;
     private final Map<String, String> serviceAddresses = new TreeMap<>();
-    private int lastPod = 1;
+    private int lastPodIpSuffix = 1;
     private String installedRules = "";
 
     PodNetwork() throws IOException {
@@ -34,13 +34,13 @@ final class PodNetwork implements AutoCloseable {
 
     /** Connects a pod, and returns its address, which no earlier pod had. */
     String connect(Namespaces pod) throws IOException, InterruptedException {
-        lastPod++;
-        String address = "10.244.0." + lastPod;
+        lastPodIpSuffix++;
+        String address = "10.244.0." + lastPodIpSuffix;
         router.run("""
                 link add pod%1$s type veth peer name eth0 netns %2$s
                 address add %3$s peer %4$s dev pod%1$s
                 link set pod%1$s up
-                """.formatted(lastPod, pod.pid(), GATEWAY, address), "ip", "-batch", "-");
+                """.formatted(lastPodIpSuffix, pod.pid(), GATEWAY, address), "ip", "-batch", "-");
         pod.run("""
                 link set lo up
                 address add %1$s peer %2$s dev eth0
@@ -51,7 +51,7 @@ final class PodNetwork implements AutoCloseable {
     }
 
     /** Returns the lines of a hosts file for the Services. */
-    String hosts(List<JsonNode> services) {
+    String hostsFileContent(List<JsonNode> services) {
         StringBuilder lines = new StringBuilder();
         for (JsonNode service : services) {
             lines.append("%s %s.%s.svc %2$s\n".formatted(addressOf(service), Manifests.name(service), Helm.NAMESPACE));
@@ -60,7 +60,7 @@ final class PodNetwork implements AutoCloseable {
     }
 
     /** Directs new connections to each Service to the pods that it selects. */
-    void route(List<JsonNode> services, Collection<Pod> pods) throws IOException, InterruptedException {
+    void routeServicesToPods(List<JsonNode> services, Collection<Pod> pods) throws IOException, InterruptedException {
         List<String> translations = new ArrayList<>();
         for (JsonNode service : services) {
             List<Pod> endpoints = pods.stream()

@@ -45,7 +45,7 @@ final class PodRunner implements AutoCloseable {
     }
 
     /** Returns the directory whose files are the keys of a Secret. */
-    Path secret(String name) throws IOException {
+    Path secretDirectory(String name) throws IOException {
         return Files.createDirectories(directory.resolve("secrets").resolve(name));
     }
 
@@ -82,7 +82,7 @@ final class PodRunner implements AutoCloseable {
                 .filter(service -> !service.at("/spec/clusterIP").asText().equals("None"))
                 .toList();
         for (Pod pod : List.copyOf(pods.descendingMap().values())) {
-            pod.setHosts(network.hosts(services));
+            pod.writeHostsFile(network.hostsFileContent(services));
             if (!wanted.containsKey(pod.name())) {
                 delete(pod.name());
             }
@@ -104,11 +104,11 @@ final class PodRunner implements AutoCloseable {
     void kill(String name) throws IOException, InterruptedException {
         Pod pod = pod(name);
         pods.remove(name);
-        network.route(services, pods.values());
+        network.routeServicesToPods(services, pods.values());
         pod.close();
     }
 
-    void deleteClaim(String name) {
+    void deleteVolumeClaim(String name) {
         RunDirectoryCleaner.delete(directory.resolve("claims").resolve(name));
     }
 
@@ -121,8 +121,8 @@ final class PodRunner implements AutoCloseable {
     private void start(JsonNode manifest) throws IOException, InterruptedException {
         Pod pod = new Pod(manifest, directory);
         pods.put(pod.name(), pod);
-        pod.start(network, network.hosts(services));
-        network.route(services, pods.values());
+        pod.start(network, network.hostsFileContent(services));
+        network.routeServicesToPods(services, pods.values());
     }
 
     private void awaitReady() {
@@ -138,18 +138,18 @@ final class PodRunner implements AutoCloseable {
         for (Pod pod : pods.values()) {
             pod.probeReadiness(network);
         }
-        network.route(services, pods.values());
+        network.routeServicesToPods(services, pods.values());
         return pods.values().stream().filter(pod -> !pod.isReady()).toList();
     }
 
     private static Map<String, JsonNode> podsOf(Manifests manifests) {
         Map<String, JsonNode> wanted = new TreeMap<>();
         manifests.ofKind("Pod").forEach(pod -> wanted.put(name(pod), pod));
-        manifests.ofKind("Deployment").forEach(node -> wanted.put(name(node), fromTemplate(node, name(node))));
+        manifests.ofKind("Deployment").forEach(node -> wanted.put(name(node), podFromTemplate(node, name(node))));
         for (JsonNode set : manifests.ofKind("StatefulSet")) {
             for (int ordinal = 0; ordinal < set.at("/spec/replicas").asInt(); ordinal++) {
                 String name = name(set) + "-" + ordinal;
-                ObjectNode pod = fromTemplate(set, name);
+                ObjectNode pod = podFromTemplate(set, name);
                 pod.withObject("/metadata/labels").put("statefulset.kubernetes.io/pod-name", name);
                 for (JsonNode claim : set.at("/spec/volumeClaimTemplates")) {
                     pod.withArray("/spec/volumes")
@@ -164,7 +164,7 @@ final class PodRunner implements AutoCloseable {
         return wanted;
     }
 
-    private static ObjectNode fromTemplate(JsonNode workload, String name) {
+    private static ObjectNode podFromTemplate(JsonNode workload, String name) {
         ObjectNode pod = workload.at("/spec/template").deepCopy();
         pod.withObject("/metadata").put("name", name);
         return pod;

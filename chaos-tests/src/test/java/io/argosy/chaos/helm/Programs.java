@@ -29,7 +29,7 @@ final class Programs {
         }
 
         /** Asserts that the program failed, and returns all its output. */
-        String failed() {
+        String assertFailed() {
             assertThat(exitCode).as("exit code after:%n%s%s", out, err).isNotZero();
             return out + err;
         }

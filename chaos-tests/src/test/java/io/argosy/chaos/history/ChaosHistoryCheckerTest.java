@@ -133,17 +133,17 @@ class ChaosHistoryCheckerTest {
                 badHistory(
                         GuaranteeViolation.UNDELIVERED,
                         events -> events.sent(0, ORDERED, 1)
-                                .add(HistoryEvent.sendUnknown(0, 2))
+                                .add(HistoryEvent.sendOutcomeUnknown(0, 2))
                                 .foundInQueue(0, 0)),
                 // A leader delivered a message that its successor never had.
                 badHistory(
                         GuaranteeViolation.VANISHED,
                         events -> events.sent(0, ORDERED, 1)
-                                .add(HistoryEvent.sendUnknown(0, 2))
+                                .add(HistoryEvent.sendOutcomeUnknown(0, 2))
                                 .delivered(SIMPLE, 0, 1, 2)),
                 badHistory(GuaranteeViolation.REFUSED, events -> {
                     for (int i = 0; i < 70; i++) {
-                        events.sent(i, LATER, 1_000L * i).add(HistoryEvent.sendUnknown(i, 1_000L * i + 1));
+                        events.sent(i, LATER, 1_000L * i).add(HistoryEvent.sendOutcomeUnknown(i, 1_000L * i + 1));
                     }
                 }),
                 badHistory(GuaranteeViolation.PHANTOM, events -> events.foundInQueue(0, 5)),
@@ -174,7 +174,7 @@ class ChaosHistoryCheckerTest {
                         GuaranteeViolation.BEFORE_COMMIT,
                         events -> events.sent(0, ChaosMessageKind.HALF, 1)
                                 .delivered(SIMPLE, 0, 1, 2)
-                                .add(HistoryEvent.committing(0, 3 * NANOS_PER_MILLI))),
+                                .add(HistoryEvent.transactionCommitStarted(0, 3 * NANOS_PER_MILLI))),
                 badHistory(
                         GuaranteeViolation.EARLY,
                         events -> events.sent(0, LATER, 0, 1, 100).delivered(SIMPLE, 0, 98, 99)),
@@ -272,8 +272,8 @@ class ChaosHistoryCheckerTest {
                                 .add(HistoryEvent.polled(ChaosConsumerGroup.SEEKING, 1, 0, 3))),
                 badHistory(
                         GuaranteeViolation.BACKWARDS,
-                        events -> events.add(HistoryEvent.committed(ChaosConsumerGroup.SHARED, 0, 10, 5))
-                                .add(HistoryEvent.resumed(ChaosConsumerGroup.SHARED, 0, 4, 6))),
+                        events -> events.add(HistoryEvent.offsetCommitted(ChaosConsumerGroup.SHARED, 0, 10, 5))
+                                .add(HistoryEvent.resumedAtOffset(ChaosConsumerGroup.SHARED, 0, 4, 6))),
                 badHistory(
                         GuaranteeViolation.AFTER_ACK,
                         events -> events.normalHistory(0, 0)
@@ -356,15 +356,15 @@ class ChaosHistoryCheckerTest {
     @Test
     void sendWithUnknownOutcomeMayOrMayNotBeStored() {
         HistoryBuilder events = new HistoryBuilder().sent(0, ORDERED, 1).sent(1, ORDERED, 2);
-        events.add(HistoryEvent.sendUnknown(0, 3))
-                .add(HistoryEvent.sendUnknown(1, 3))
+        events.add(HistoryEvent.sendOutcomeUnknown(0, 3))
+                .add(HistoryEvent.sendOutcomeUnknown(1, 3))
                 .foundInQueue(0, 0)
                 .delivered(SIMPLE, 0, 4, 5);
 
         ChaosHistoryChecker.Totals totals = events.history.finish(GROUPS, true);
 
         assertThat(events.history.anomalies().isEmpty()).isTrue();
-        assertThat(totals.unknown()).isEqualTo(2);
+        assertThat(totals.unknownOutcomes()).isEqualTo(2);
         assertThat(totals.unknownButStored()).isEqualTo(1);
     }
 
@@ -378,7 +378,7 @@ class ChaosHistoryCheckerTest {
     }
 
     /** Stores two messages, of which retention deletes the first. */
-    private static HistoryBuilder firstOfTwoTrimmed() {
+    private static HistoryBuilder historyWithFirstMessageTrimmed() {
         HistoryBuilder events = new HistoryBuilder();
         events.sent(0, ORDERED, 1).stored(0, 0, 2).normalHistory(1, 1);
         events.history.onTrimmed(0, 1);
@@ -387,14 +387,15 @@ class ChaosHistoryCheckerTest {
 
     @Test
     void messageDeletedByRetentionIsNotLost() {
-        firstOfTwoTrimmed().assertNoViolation();
+        historyWithFirstMessageTrimmed().assertNoViolation();
     }
 
     /** A group had the first one when its part of the log was deleted. The second one is still there. */
     @Test
     void messageDeletedByRetentionMayBeDeadLetteredAndIsNotAwaited() {
-        HistoryBuilder events =
-                firstOfTwoTrimmed().add(HistoryEvent.deadLettered(SIMPLE, 0)).add(HistoryEvent.deadLettered(SIMPLE, 1));
+        HistoryBuilder events = historyWithFirstMessageTrimmed()
+                .add(HistoryEvent.deadLettered(SIMPLE, 0))
+                .add(HistoryEvent.deadLettered(SIMPLE, 1));
 
         assertThat(events.history.outstandingCount(GROUPS)).isZero();
         events.assertViolations(GuaranteeViolation.LETTER_EARLY, 1);
@@ -519,7 +520,7 @@ class ChaosHistoryCheckerTest {
     void duplicateMayBeRetriedWhileTheSameConsumerProcessesTheOriginal() {
         HistoryBuilder events =
                 new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
-        events.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * NANOS_PER_MILLI)
+        events.add(HistoryEvent.processingFailed(ChaosConsumerGroup.ORDERED, 0, 44_010 * NANOS_PER_MILLI)
                 .withClient(1));
         events.processing(1, 0, 45_000).processed(1, 0, 45_010);
         events.processing(1, 1, 45_300).processed(1, 1, 45_310).processed(1, 0, 53_000);
@@ -538,7 +539,7 @@ class ChaosHistoryCheckerTest {
         events.history.onClientExit(1, 4 * NANOS_PER_MILLI);
         events.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * NANOS_PER_MILLI, 5)
                         .withClient(2))
-                .add(HistoryEvent.failed(ChaosConsumerGroup.STUCK, 0, 6 * NANOS_PER_MILLI)
+                .add(HistoryEvent.processingFailed(ChaosConsumerGroup.STUCK, 0, 6 * NANOS_PER_MILLI)
                         .withClient(2))
                 .add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 1, 0, 7 * NANOS_PER_MILLI, 7)
                         .withClient(2))

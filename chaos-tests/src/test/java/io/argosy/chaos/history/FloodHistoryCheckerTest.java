@@ -23,7 +23,7 @@ class FloodHistoryCheckerTest {
     }
 
     private void receive(long id, boolean firstAttempt) {
-        checker.received(BILLING, TestMessageBody.of(id, 100), Optional.of(new Position(0, id)), firstAttempt);
+        checker.onReceived(BILLING, TestMessageBody.of(id, 100), Optional.of(new Position(0, id)), firstAttempt);
     }
 
     private List<GuaranteeViolation> violations() {
@@ -70,8 +70,8 @@ class FloodHistoryCheckerTest {
     void changedOffsetsChangedBodiesAndUnknownMessagesAreReported() {
         store("payments", 1);
 
-        checker.received(BILLING, TestMessageBody.of(0, 100), Optional.of(new Position(0, 7)), true);
-        checker.received(BILLING, new byte[100], Optional.empty(), true);
+        checker.onReceived(BILLING, TestMessageBody.of(0, 100), Optional.of(new Position(0, 7)), true);
+        checker.onReceived(BILLING, new byte[100], Optional.empty(), true);
         receive(5, true);
 
         assertThat(violations())
@@ -84,7 +84,7 @@ class FloodHistoryCheckerTest {
 
         checker.onRejected("ledger", "its reserve is full");
         assertThat(violations()).isEmpty();
-        assertThat(checker.hasReachedReserve("ledger")).isTrue();
+        assertThat(checker.hasFilledReservedSpace("ledger")).isTrue();
 
         checker.onRejected("clicks", "the log is full");
         assertThat(violations()).containsExactly(GuaranteeViolation.BLOCKED);

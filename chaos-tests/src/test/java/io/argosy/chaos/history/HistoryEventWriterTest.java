@@ -29,11 +29,11 @@ class HistoryEventWriterTest {
                 log.add(event);
                 written.add(event);
                 if (i % 40_000 == 0) {
-                    reader.readNew(read::add);
+                    reader.readNewEvents(read::add);
                     assertThat(read).hasSize(i + 1);
                 }
             }
-            reader.readNew(read::add);
+            reader.readNewEvents(read::add);
         }
         assertThat(read).isEqualTo(written);
     }

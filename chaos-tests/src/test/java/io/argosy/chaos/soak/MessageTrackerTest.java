@@ -19,14 +19,15 @@ class MessageTrackerTest {
             2 | 0 1 2 3 4  | 0 | t: 1 corrupt or never sent, first: 4
             2 | 0 1 2 3 -1 | 0 | t: 1 corrupt or never sent, first: -1
             """)
-    void checksTheDeliveriesOfFourMessages(int orderKeys, String deliveries, int duplicates, String violation) {
+    void duplicateReorderedMissingAndUnknownDeliveriesAreDetected(
+            int orderKeys, String deliveries, int duplicates, String violation) {
         MessageTracker tracker = new MessageTracker("t", orderKeys, true);
         for (int i = 0; i < 4; i++) {
             tracker.beginSend();
-            tracker.acknowledged();
+            tracker.onSendAcked();
         }
         for (String number : deliveries.split(" ", -1)) {
-            tracker.consumed(Long.parseLong(number));
+            tracker.onConsumed(Long.parseLong(number));
         }
 
         assertThat(String.join("\n", tracker.violations())).isEqualTo(violation);
@@ -34,13 +35,13 @@ class MessageTrackerTest {
     }
 
     @Test
-    void checksTheSendsToAnUnreadTopic() {
+    void failedSendsAndWrongOffsetsAreDetectedWithoutAConsumer() {
         MessageTracker tracker = new MessageTracker("t", 2, false);
-        tracker.acknowledged(tracker.beginSend(), 0);
+        tracker.onSendAcked(tracker.beginSend(), 0);
         assertThat(tracker.violations()).isEmpty();
 
-        tracker.acknowledged(tracker.beginSend(), 1);
-        tracker.failed(tracker.beginSend(), new IOException("full"));
+        tracker.onSendAcked(tracker.beginSend(), 1);
+        tracker.onSendFailed(tracker.beginSend(), new IOException("full"));
         tracker.beginSend();
 
         assertThat(tracker.violations())

@@ -35,7 +35,7 @@ class SoakRulesTest {
     }
 
     @Test
-    void uncollectedGarbageIsNotGrowth() {
+    void uncollectedGarbageDoesNotCountAsMemoryGrowth() {
         assertThat(violations(Map.of("heap", 300.0, "anonymous", 700.0))).isEmpty();
     }
 

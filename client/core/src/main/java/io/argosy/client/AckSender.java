@@ -32,9 +32,9 @@ final class AckSender {
 
     private static final Logger log = LoggerFactory.getLogger(AckSender.class);
 
-    private static final int ENTRIES_MAX = 512;
-    private static final long PAUSE_MILLIS_MIN = 250;
-    private static final long PAUSE_MILLIS_MAX = 8_000;
+    private static final int ACKS_PER_REQUEST_MAX = 512;
+    private static final long RETRY_BACKOFF_MILLIS_MIN = 250;
+    private static final long RETRY_BACKOFF_MILLIS_MAX = 8_000;
 
     private static final class AckQueue {
         final Deque<Lease> pendingAcks = new ArrayDeque<>();
@@ -65,7 +65,7 @@ final class AckSender {
         List<Lease> batch;
         AckQueue lane;
         synchronized (this) {
-            onStarted();
+            incrementOutstanding();
             lane = ackQueues.computeIfAbsent(lease.handle.location(), location -> new AckQueue());
             lane.pendingAcks.add(lease);
             batch = takeBatch(lane);
@@ -79,20 +79,20 @@ final class AckSender {
      * @param reason a description of the processing failure, which is sent to the broker
      */
     void nack(Lease lease, Duration delay, String reason) {
-        onStarted();
-        callWithRetry(() -> rpcs.changeInvisible(lease.handle, delay, reason), () -> {
+        incrementOutstanding();
+        callWithRetry(() -> rpcs.changeInvisibleDuration(lease.handle, delay, reason), () -> {
             leases.release(lease);
-            onFinished(1);
+            decrementOutstanding(1);
         });
     }
 
-    private synchronized void onStarted() {
+    private synchronized void incrementOutstanding() {
         if (outstandingCount++ == 0) {
             idleFuture = new CompletableFuture<>();
         }
     }
 
-    private synchronized void onFinished(int count) {
+    private synchronized void decrementOutstanding(int count) {
         outstandingCount -= count;
         if (outstandingCount == 0) {
             idleFuture.complete(null);
@@ -109,8 +109,8 @@ final class AckSender {
             return List.of();
         }
         lane.inFlight = true;
-        List<Lease> batch = new ArrayList<>(Math.min(ENTRIES_MAX, lane.pendingAcks.size()));
-        while (!lane.pendingAcks.isEmpty() && batch.size() < ENTRIES_MAX) {
+        List<Lease> batch = new ArrayList<>(Math.min(ACKS_PER_REQUEST_MAX, lane.pendingAcks.size()));
+        while (!lane.pendingAcks.isEmpty() && batch.size() < ACKS_PER_REQUEST_MAX) {
             batch.add(lane.pendingAcks.remove());
         }
         return batch;
@@ -125,7 +125,7 @@ final class AckSender {
             batch.forEach(leases::release);
             List<Lease> next;
             synchronized (this) {
-                onFinished(batch.size());
+                decrementOutstanding(batch.size());
                 lane.inFlight = false;
                 next = takeBatch(lane);
             }
@@ -134,13 +134,13 @@ final class AckSender {
     }
 
     private void callWithRetry(Supplier<CompletableFuture<?>> call, Runnable then) {
-        callWithRetry(call, link.nanoTime(), PAUSE_MILLIS_MIN, then);
+        callWithRetry(call, link.nanoTime(), RETRY_BACKOFF_MILLIS_MIN, then);
     }
 
     private void callWithRetry(Supplier<CompletableFuture<?>> call, long startNanos, long pauseMillis, Runnable then) {
         call.get().whenComplete((response, thrown) -> {
             Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-            long nextMillis = Math.min(PAUSE_MILLIS_MAX, 2 * pauseMillis);
+            long nextMillis = Math.min(RETRY_BACKOFF_MILLIS_MAX, 2 * pauseMillis);
             if (failure == null || isLeaseEnded(failure)) {
                 then.run();
             } else if (closed.getAsBoolean()
@@ -148,7 +148,7 @@ final class AckSender {
                     || !link.trySchedule(pauseMillis, () -> callWithRetry(call, startNanos, nextMillis, then))) {
                 log.warn("messages will be redelivered: {}", failure.getMessage());
                 then.run();
-            } else if (pauseMillis == PAUSE_MILLIS_MIN) {
+            } else if (pauseMillis == RETRY_BACKOFF_MILLIS_MIN) {
                 log.warn("trying again: {}", failure.getMessage());
             }
         });

@@ -76,7 +76,7 @@ public final class ArgosyAdmin {
      *     created it and the response was lost
      */
     public boolean createTopic(String name, TopicOptions options) {
-        return new TopicAdmin(targets).create(options.toCreateRequest(ArgumentChecks.topic(name)));
+        return new TopicAdmin(targets).create(options.toCreateRequest(ArgumentChecks.requireValidTopic(name)));
     }
 
     /**
@@ -115,7 +115,8 @@ public final class ArgosyAdmin {
      * @return false if the consumer group already exists, in which case it is not changed
      */
     public boolean createGroup(String name, GroupOptions options) {
-        return new ConsumerGroupAdmin(targets).create(options.toConfigureRequest(ArgumentChecks.group(name)));
+        return new ConsumerGroupAdmin(targets)
+                .create(options.toConfigureRequest(ArgumentChecks.requireValidGroup(name)));
     }
 
     /**
@@ -173,7 +174,7 @@ public final class ArgosyAdmin {
      */
     public Sought seekToBeginning(String group, String topic) {
         return new ConsumerGroupAdmin(targets)
-                .seek(seek(group, topic).setEarliest(true).build());
+                .seek(newSeekRequest(group, topic).setEarliest(true).build());
     }
 
     /**
@@ -182,7 +183,7 @@ public final class ArgosyAdmin {
      */
     public Sought seekToEnd(String group, String topic) {
         return new ConsumerGroupAdmin(targets)
-                .seek(seek(group, topic).setEarliest(false).build());
+                .seek(newSeekRequest(group, topic).setEarliest(false).build());
     }
 
     /**
@@ -192,7 +193,7 @@ public final class ArgosyAdmin {
     public Sought seekToTime(String group, String topic, Instant time) {
         long millis = time.isBefore(Instant.EPOCH) ? 0 : time.toEpochMilli();
         return new ConsumerGroupAdmin(targets)
-                .seek(seek(group, topic).setTimeMillis(millis).build());
+                .seek(newSeekRequest(group, topic).setTimeMillis(millis).build());
     }
 
     /**
@@ -201,13 +202,13 @@ public final class ArgosyAdmin {
      */
     public Sought seek(String group, QueueRef queue, long offset) {
         return new ConsumerGroupAdmin(inBrokerGroups(queue.group()).targets)
-                .seek(seek(group, queue.topic())
+                .seek(newSeekRequest(group, queue.topic())
                         .setQueueId(queue.queueId())
                         .setOffset(ArgumentChecks.requireInRange(offset, 0, Long.MAX_VALUE, "offset"))
                         .build());
     }
 
-    private static SeekGroupRequest.Builder seek(String group, String topic) {
+    private static SeekGroupRequest.Builder newSeekRequest(String group, String topic) {
         return SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic);
     }
 

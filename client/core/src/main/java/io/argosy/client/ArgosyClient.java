@@ -40,7 +40,7 @@ public final class ArgosyClient implements AutoCloseable {
     private final String idPrefix;
     private final java.util.concurrent.atomic.AtomicInteger idSequence =
             new java.util.concurrent.atomic.AtomicInteger();
-    private final int firstQueue;
+    private final int firstQueueSeed;
     private final RandomGenerator random;
     private final Set<AutoCloseable> openResources = ConcurrentHashMap.newKeySet();
     private final MetricsObservers observers = new MetricsObservers();
@@ -48,7 +48,7 @@ public final class ArgosyClient implements AutoCloseable {
     private ArgosyClient(ClientSettings settings, ClientEnvironment environment) {
         this.settings = settings;
         this.random = environment.random();
-        this.firstQueue = random.nextInt(1 << 16);
+        this.firstQueueSeed = random.nextInt(1 << 16);
         this.idPrefix = HostName.LOCAL + "@" + ProcessHandle.current().pid() + "@"
                 + Long.toString(random.nextLong() >>> 1, 36) + "@";
         this.link = new ClusterLink(settings, newSigner(), environment);
@@ -184,7 +184,7 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /** Returns a random initial value for a producer's message ID counter. */
-    int initialIdCounter() {
+    int initialMessageIdCounter() {
         return random.nextInt();
     }
 
@@ -192,8 +192,8 @@ public final class ArgosyClient implements AutoCloseable {
      * Returns a random, non-negative number that selects the first queue to which this client sends in each topic. The
      * number is fixed for the life of the client.
      */
-    int firstQueue() {
-        return firstQueue;
+    int firstQueueSeed() {
+        return firstQueueSeed;
     }
 
     /**
@@ -208,15 +208,15 @@ public final class ArgosyClient implements AutoCloseable {
      * Returns a request signer with a new client ID, like {@link #newSigner}. The signer also adds a header that
      * tells the broker that this consumer processes received messages concurrently instead of in order.
      */
-    RequestHeaderSigner newConcurrentSigner() {
+    RequestHeaderSigner newConcurrentConsumerSigner() {
         return RequestHeaderSigner.forConcurrentConsumer(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
-    void register(AutoCloseable user) {
+    void registerResource(AutoCloseable user) {
         openResources.add(user);
     }
 
-    void closed(AutoCloseable user) {
+    void unregisterResource(AutoCloseable user) {
         openResources.remove(user);
     }
 
@@ -282,7 +282,7 @@ public final class ArgosyClient implements AutoCloseable {
          * @throws IllegalArgumentException if only one value is blank
          */
         public Builder accessKey(String accessKeyId, String secretKey) {
-            accessKey = ArgumentChecks.bothSet(accessKeyId, "the access key", secretKey, "the secret key")
+            accessKey = ArgumentChecks.checkBothOrNeitherSet(accessKeyId, "the access key", secretKey, "the secret key")
                     ? Optional.of(
                             new AccessKey(ArgumentChecks.requireHeaderValue(accessKeyId, "the access key"), secretKey))
                     : Optional.empty();
@@ -333,10 +333,10 @@ public final class ArgosyClient implements AutoCloseable {
          * @throws IllegalArgumentException if only one path is empty
          */
         public Builder certificate(Path chain, Path key) {
-            certificate =
-                    ArgumentChecks.bothSet(chain.toString(), "the certificate path", key.toString(), "the key path")
-                            ? Optional.of(new PemFiles(chain, key))
-                            : Optional.empty();
+            certificate = ArgumentChecks.checkBothOrNeitherSet(
+                            chain.toString(), "the certificate path", key.toString(), "the key path")
+                    ? Optional.of(new PemFiles(chain, key))
+                    : Optional.empty();
             tls = true;
             return this;
         }

@@ -42,7 +42,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
      * The value of the {@code topic} tag under which further topics are reported once {@code TIMERS_MAX} timers exist.
      * It is not a valid topic name, so it cannot collide with a real topic.
      */
-    private static final String OTHER_TOPICS = "(other)";
+    private static final String OTHER_TOPICS_TAG = "(other)";
 
     private final ArgosyClient client;
     private final Tags tags;
@@ -115,8 +115,8 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         private final List<Meter> gauges;
         private final Map<Key, Timer> sendTimers = new ConcurrentHashMap<>();
         private final Map<Key, Timer> listenerTimers = new ConcurrentHashMap<>();
-        private final Function<Key, Timer> newSendTimer = this::sendTimer;
-        private final Function<Key, Timer> newCallTimer = this::listenerTimer;
+        private final Function<Key, Timer> sendTimerFactory = this::sendTimer;
+        private final Function<Key, Timer> listenerTimerFactory = this::listenerTimer;
 
         Binding(MeterRegistry registry) {
             this.registry = registry;
@@ -136,22 +136,22 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         @Override
         public void onSent(String topic, Optional<ArgosyException> failure, long nanos) {
             Key key = new Key("", topic, failure.map(ArgosyMetrics::outcome).orElse("stored"));
-            timer(sendTimers, key, newSendTimer).record(nanos, TimeUnit.NANOSECONDS);
+            getOrCreateTimer(sendTimers, key, sendTimerFactory).record(nanos, TimeUnit.NANOSECONDS);
         }
 
         @Override
         public void onConsumed(String group, String topic, boolean success, long nanos) {
             Key key = new Key(group, topic, success ? "success" : "failure");
-            timer(listenerTimers, key, newCallTimer).record(nanos, TimeUnit.NANOSECONDS);
+            getOrCreateTimer(listenerTimers, key, listenerTimerFactory).record(nanos, TimeUnit.NANOSECONDS);
         }
 
-        private Timer timer(Map<Key, Timer> timers, Key key, Function<Key, Timer> create) {
+        private Timer getOrCreateTimer(Map<Key, Timer> timers, Key key, Function<Key, Timer> create) {
             Timer known = timers.get(key);
             if (known != null) {
                 return known;
             }
             return timers.computeIfAbsent(
-                    timers.size() < TIMERS_MAX ? key : new Key(key.group, OTHER_TOPICS, key.outcome), create);
+                    timers.size() < TIMERS_MAX ? key : new Key(key.group, OTHER_TOPICS_TAG, key.outcome), create);
         }
 
         private Timer sendTimer(Key key) {

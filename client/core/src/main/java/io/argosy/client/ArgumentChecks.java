@@ -15,13 +15,13 @@ final class ArgumentChecks {
      * Returns the topic name, or throws if it is invalid. Checking in the client gives the caller an exception;
      * otherwise a background task would only log the server's rejection on every retry.
      */
-    static String topic(String name) {
-        return requireLegal(name, ResourceNames.topicProblem(name), Code.ILLEGAL_TOPIC);
+    static String requireValidTopic(String name) {
+        return requireLegal(name, ResourceNames.topicNameError(name), Code.ILLEGAL_TOPIC);
     }
 
     /** Returns the consumer group name, or throws if it is invalid. */
-    static String group(String name) {
-        return requireLegal(name, ResourceNames.groupProblem(name), Code.ILLEGAL_CONSUMER_GROUP);
+    static String requireValidGroup(String name) {
+        return requireLegal(name, ResourceNames.groupNameError(name), Code.ILLEGAL_CONSUMER_GROUP);
     }
 
     private static String requireLegal(String name, Optional<String> problem, Code code) {
@@ -32,7 +32,7 @@ final class ArgumentChecks {
     }
 
     /** Returns true if both settings have a value, and false if both are blank. Throws if only one is blank. */
-    static boolean bothSet(String first, String firstName, String second, String secondName) {
+    static boolean checkBothOrNeitherSet(String first, String firstName, String second, String secondName) {
         if (first.isBlank() != second.isBlank()) {
             throw new IllegalArgumentException((first.isBlank() ? firstName : secondName) + " is empty; set both "
                     + firstName + " and " + secondName + ", or neither");

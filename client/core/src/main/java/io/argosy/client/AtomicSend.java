@@ -147,12 +147,12 @@ public final class AtomicSend {
         List<String> topics = messages.stream().map(Message::topic).distinct().toList();
         return context.link
                 .staleRoutes()
-                .callWithRetry(topics, context.timeout, this::attempt)
+                .callWithRetry(topics, context.timeout, this::attemptSend)
                 .exceptionallyCompose(
                         failure -> CompletableFuture.failedFuture(reportedFailure(ArgosyException.of(failure))));
     }
 
-    private CompletableFuture<List<SendReceipt>> attempt() {
+    private CompletableFuture<List<SendReceipt>> attemptSend() {
         CompletableFuture<PreparedRequest> prepared = preparedRequest
                 .filter(known -> !known.isCompletedExceptionally() && !misrouted)
                 .orElseGet(this::prepare);
@@ -254,10 +254,10 @@ public final class AtomicSend {
         boolean first = common.isEmpty();
         for (TopicRoute route : routes.values()) {
             if (first) {
-                common.addAll(route.groups());
+                common.addAll(route.brokerGroups());
                 first = false;
             }
-            common.retainAll(route.groups());
+            common.retainAll(route.brokerGroups());
         }
         if (common.isEmpty() || ofInputs.size() > 1) {
             throw new ArgosyException.Refused(

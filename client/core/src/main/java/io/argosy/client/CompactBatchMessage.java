@@ -20,13 +20,13 @@ import java.util.Optional;
 final class CompactBatchMessage extends ReceivedMessage {
 
     private final SharedBatchData shared;
-    private final int ordinal;
+    private final int indexInBatch;
     private final int bodyPosition;
     private final int bodyLength;
     private final int propertiesPosition;
     private final int propertiesLength;
-    private final int systemPosition;
-    private final int systemLength;
+    private final int systemPropertiesPosition;
+    private final int systemPropertiesLength;
 
     /**
      * The data shared by all messages of a batch.
@@ -43,18 +43,18 @@ final class CompactBatchMessage extends ReceivedMessage {
     CompactBatchMessage(SharedBatchData shared, long queueOffset, CompactBatchCursor at) {
         super(shared.queue, queueOffset);
         this.shared = shared;
-        this.ordinal = at.ordinal();
+        this.indexInBatch = at.ordinal();
         this.bodyPosition = at.bodyPosition();
         this.bodyLength = at.bodyLength();
         this.propertiesPosition = at.propertiesPosition();
         this.propertiesLength = at.propertiesLength();
-        this.systemPosition = at.systemPosition();
-        this.systemLength = at.systemLength();
+        this.systemPropertiesPosition = at.systemPropertiesPosition();
+        this.systemPropertiesLength = at.systemPropertiesLength();
     }
 
     @Override
     public String messageId() {
-        return shared.batch.messageId(ordinal);
+        return shared.batch.messageId(indexInBatch);
     }
 
     @Override
@@ -79,13 +79,13 @@ final class CompactBatchMessage extends ReceivedMessage {
     }
 
     private SystemProperties systemProperties() {
-        if (systemLength == 0) {
+        if (systemPropertiesLength == 0) {
             return SystemProperties.getDefaultInstance();
         }
         try {
-            return SystemProperties.parseFrom(sliceStream(systemPosition, systemLength));
+            return SystemProperties.parseFrom(sliceStream(systemPropertiesPosition, systemPropertiesLength));
         } catch (IOException e) {
-            throw malformed(e);
+            throw malformedBatchException(e);
         }
     }
 
@@ -98,7 +98,7 @@ final class CompactBatchMessage extends ReceivedMessage {
             return Message.parseFrom(sliceStream(propertiesPosition, propertiesLength))
                     .getUserPropertiesMap();
         } catch (IOException e) {
-            throw malformed(e);
+            throw malformedBatchException(e);
         }
     }
 
@@ -106,7 +106,7 @@ final class CompactBatchMessage extends ReceivedMessage {
         return CodedInputStream.newInstance(shared.batch.bytes().slice(position, length));
     }
 
-    private UncheckedIOException malformed(IOException cause) {
+    private UncheckedIOException malformedBatchException(IOException cause) {
         return new UncheckedIOException("message at " + queueOffset() + " of " + queue() + " is malformed", cause);
     }
 

@@ -26,7 +26,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
 
     boolean create(ConfigureGroupRequest request) {
         AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
-        if (!describeEach(cluster.availableGroups(), request.getName()).isEmpty()) {
+        if (!describeInEachBrokerGroup(cluster.availableGroups(), request.getName())
+                .isEmpty()) {
             return false;
         }
         applySettings(cluster, Map.of(), request);
@@ -35,7 +36,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
 
     void alter(ConfigureGroupRequest request) {
         AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
-        Map<String, DescribeGroupResponse> places = describeEach(cluster.availableGroups(), request.getName());
+        Map<String, DescribeGroupResponse> places =
+                describeInEachBrokerGroup(cluster.availableGroups(), request.getName());
         if (places.isEmpty()) {
             cluster.requireAllAvailable("no other broker group has consumer group " + request.getName());
             throw AdminBrokerGroupTargets.groupNotFound(request.getName());
@@ -52,12 +54,12 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
             Map<String, DescribeGroupResponse> places,
             ConfigureGroupRequest request) {
         List<GroupSettingsInfo> responses = configure(cluster.availableGroups(), places, request);
-        if (SettingsRequestBuilder.ignoredIfAllFail(request, responses)) {
+        if (SettingsRequestBuilder.wasAllFailPolicyIgnored(request, responses)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ifAllFail and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
         }
-        if (SettingsRequestBuilder.ignoredAckTimeout(request, responses)) {
+        if (SettingsRequestBuilder.wasAckTimeoutIgnored(request, responses)) {
             throw new ArgosyException.Refused(
                     "some brokers are too old for ackTimeout and have changed only the other settings: upgrade them",
                     Code.UNSUPPORTED_VALUE);
@@ -95,7 +97,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
 
     boolean delete(String name) {
         // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
-        Set<String> places = describeEach(targets.brokerGroups(), name).keySet();
+        Set<String> places =
+                describeInEachBrokerGroup(targets.brokerGroups(), name).keySet();
         if (places.size() > 1) {
             places.forEach(where -> requireNoConsumer(where, name));
         }
@@ -124,7 +127,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
     }
 
     Optional<GroupDescription> describe(String name) {
-        return describeEach(targets.brokerGroups(), name).entrySet().stream()
+        return describeInEachBrokerGroup(targets.brokerGroups(), name).entrySet().stream()
                 .map(place -> GroupDescription.of(
                         place.getKey(), place.getValue(), targets.calls().now()))
                 .reduce(GroupDescription::merge);
@@ -134,7 +137,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
      * Asks the given broker groups to describe a consumer group, and returns the responses by broker group name. Broker
      * groups that do not know the consumer group are left out.
      */
-    Map<String, DescribeGroupResponse> describeEach(List<String> brokerGroups, String name) {
+    Map<String, DescribeGroupResponse> describeInEachBrokerGroup(List<String> brokerGroups, String name) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(name).build();
         return targets.requestEach(
@@ -160,12 +163,12 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
     ArgosyAdmin.Sought seek(SeekGroupRequest request) {
         List<String> brokerGroups = targets.brokerGroups();
         List<String> withTopic = List.copyOf(new TopicAdmin(targets)
-                .describeEach(brokerGroups, request.getTopic())
+                .describeInEachBrokerGroup(brokerGroups, request.getTopic())
                 .keySet());
         if (withTopic.isEmpty()) {
             throw AdminBrokerGroupTargets.topicNotFound(request.getTopic());
         }
-        Map<String, DescribeGroupResponse> knowing = describeEach(brokerGroups, request.getGroup());
+        Map<String, DescribeGroupResponse> knowing = describeInEachBrokerGroup(brokerGroups, request.getGroup());
         if (knowing.isEmpty()) {
             throw AdminBrokerGroupTargets.groupNotFound(request.getGroup());
         }

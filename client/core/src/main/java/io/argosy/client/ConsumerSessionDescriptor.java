@@ -22,19 +22,19 @@ class ConsumerSessionDescriptor implements BrokerSessions.Owner {
     private final String namespace;
     private final String group;
     private final Supplier<Map<String, Filter>> topics;
-    private final Optional<Duration> longPolling;
+    private final Optional<Duration> longPollTimeout;
 
     ConsumerSessionDescriptor(
             ClientType type,
             String namespace,
             String group,
             Supplier<Map<String, Filter>> topics,
-            Optional<Duration> longPolling) {
+            Optional<Duration> longPollTimeout) {
         this.type = type;
         this.namespace = namespace;
         this.group = group;
         this.topics = topics;
-        this.longPolling = longPolling;
+        this.longPollTimeout = longPollTimeout;
     }
 
     @Override
@@ -54,7 +54,7 @@ class ConsumerSessionDescriptor implements BrokerSessions.Owner {
                 .forEach((topic, filter) -> subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(RouteQueue.resource(namespace, topic))
                         .setExpression(filter.toProto())));
-        longPolling.ifPresent(time -> subscription.setLongPollingTimeout(ProtoTimes.toProto(time)));
+        longPollTimeout.ifPresent(time -> subscription.setLongPollingTimeout(ProtoTimes.toProto(time)));
         return Settings.newBuilder().setSubscription(subscription);
     }
 

@@ -55,7 +55,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
             long from = 0;
             long end;
             do {
-                ListDeadLettersResponse page = page(brokerGroup, queueId, from);
+                ListDeadLettersResponse page = fetchPage(brokerGroup, queueId, from);
                 page.getLettersList()
                         .forEach(deadLetter ->
                                 places.add(new Position(deadLetter.getQueueId(), deadLetter.getOffset())));
@@ -86,7 +86,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
             page.getMessagesList().stream()
                     .filter(found -> wanted.contains(new Position(found.getQueueId(), found.getOffset())))
                     .limit(enough - deadLetters.size())
-                    .forEach(found -> deadLetters.add(deadLetter(brokerGroup, found)));
+                    .forEach(found -> deadLetters.add(toReceivedMessage(brokerGroup, found)));
             if (page.getNext().isEmpty()) {
                 break;
             }
@@ -95,7 +95,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
         return deadLetters;
     }
 
-    private ReceivedMessage deadLetter(String brokerGroup, FoundMessage found) {
+    private ReceivedMessage toReceivedMessage(String brokerGroup, FoundMessage found) {
         if (!found.getLacks().isEmpty()) {
             throw new ArgosyException.Refused(
                     "reading dead letters of " + group + " requires the permission '" + found.getLacks()
@@ -124,7 +124,8 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
         long moved = 0;
         for (String brokerGroup : brokerGroups) {
             RedriveOrderIterator left = new RedriveOrderIterator(
-                    (queueId, from) -> page(brokerGroup, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
+                    (queueId, from) -> fetchPage(brokerGroup, queueId, from),
+                    RedriveOrderIterator.SORTED_CHUNK_MESSAGES_MAX);
             for (List<DeadLetter> next = left.next(); !next.isEmpty(); next = left.next()) {
                 moved += targets.forGroup(brokerGroup, "redriving dead letters of " + group)
                         .redrive(template, onlyToGroup, next, BrokerGroupAdmin.REDRIVE_BATCH_MAX, sent -> {});
@@ -141,12 +142,14 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
      * group name gives an error instead of an empty result.
      */
     private void requireGroup(List<String> brokerGroups) {
-        if (new ConsumerGroupAdmin(targets).describeEach(brokerGroups, group).isEmpty()) {
+        if (new ConsumerGroupAdmin(targets)
+                .describeInEachBrokerGroup(brokerGroups, group)
+                .isEmpty()) {
             throw AdminBrokerGroupTargets.groupNotFound(group);
         }
     }
 
-    private ListDeadLettersResponse page(String brokerGroup, int queueId, long from) {
+    private ListDeadLettersResponse fetchPage(String brokerGroup, int queueId, long from) {
         ListDeadLettersRequest request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
                 .setTags(filterExpression(FilterType.TAG))

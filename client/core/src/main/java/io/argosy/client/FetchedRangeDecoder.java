@@ -13,17 +13,17 @@ import java.util.List;
  */
 abstract class FetchedRangeDecoder {
 
-    private static final byte PUBLISH_KIND = 1;
-    private static final byte PUBLISH_VERSION = 1;
+    private static final byte PUBLISH_COMMAND_KIND = 1;
+    private static final byte PUBLISH_COMMAND_VERSION = 1;
 
     /**
      * The byte position of the 2-byte message count in a stored PUBLISH log entry. The count is followed by a table
      * with a 4-byte length and a 4-byte tag hash for each message.
      */
-    private static final int PUBLISH_COUNT_AT = 34;
+    private static final int PUBLISH_MESSAGE_COUNT_POSITION = 34;
 
-    private static final int PUBLISH_TABLE_AT = 36;
-    private static final int PUBLISH_ROW_BYTES = 8;
+    private static final int PUBLISH_MESSAGE_TABLE_POSITION = 36;
+    private static final int PUBLISH_TABLE_ROW_BYTES = 8;
 
     /** Signals that the fetched bytes are corrupt, or in a format that this client does not know. */
     static final class CorruptRangeException extends Exception {
@@ -40,7 +40,7 @@ abstract class FetchedRangeDecoder {
         byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
         return switch (kind) {
             case CompactBatch.TYPE_BYTE -> ofCompactBatch(range, queue);
-            case PUBLISH_KIND -> ofPublishBatch(range, queue);
+            case PUBLISH_COMMAND_KIND -> ofPublishBatch(range, queue);
             default -> throw new CorruptRangeException("a stored command of kind " + kind);
         };
     }
@@ -64,14 +64,14 @@ abstract class FetchedRangeDecoder {
     private static FetchedRangeDecoder ofPublishBatch(FetchedMessageRange range, QueueRef queue)
             throws CorruptRangeException {
         ByteBuffer payload = range.payload();
-        if (payload.remaining() < PUBLISH_TABLE_AT || payload.get(1) != PUBLISH_VERSION) {
+        if (payload.remaining() < PUBLISH_MESSAGE_TABLE_POSITION || payload.get(1) != PUBLISH_COMMAND_VERSION) {
             throw new CorruptRangeException("a stored command of " + payload.remaining() + " bytes");
         }
-        int count = payload.getShort(PUBLISH_COUNT_AT) & 0xffff;
+        int count = payload.getShort(PUBLISH_MESSAGE_COUNT_POSITION) & 0xffff;
         requireInBounds(range, count);
-        long end = PUBLISH_TABLE_AT + (long) count * PUBLISH_ROW_BYTES;
+        long end = PUBLISH_MESSAGE_TABLE_POSITION + (long) count * PUBLISH_TABLE_ROW_BYTES;
         for (int i = 0; i < count && end <= payload.remaining(); i++) {
-            end += payload.getInt(PUBLISH_TABLE_AT + i * PUBLISH_ROW_BYTES) & 0xffffffffL;
+            end += payload.getInt(PUBLISH_MESSAGE_TABLE_POSITION + i * PUBLISH_TABLE_ROW_BYTES) & 0xffffffffL;
         }
         if (end != payload.remaining()) {
             throw new CorruptRangeException("a stored command of " + payload.remaining() + " bytes instead of " + end);
@@ -80,8 +80,9 @@ abstract class FetchedRangeDecoder {
     }
 
     private static void requireInBounds(FetchedMessageRange range, int count) throws CorruptRangeException {
-        if (range.count() < 1 || range.firstOrdinal() < 0 || range.firstOrdinal() > count - range.count()) {
-            throw new CorruptRangeException("messages " + range.firstOrdinal() + "+" + range.count() + " of " + count);
+        if (range.count() < 1 || range.firstIndexInBatch() < 0 || range.firstIndexInBatch() > count - range.count()) {
+            throw new CorruptRangeException(
+                    "messages " + range.firstIndexInBatch() + "+" + range.count() + " of " + count);
         }
     }
 
@@ -96,7 +97,7 @@ abstract class FetchedRangeDecoder {
         CompactBatchDecoder(FetchedMessageRange range, SharedBatchData shared) {
             this.shared = shared;
             this.cursor = shared.batch().cursor();
-            this.ordinal = range.firstOrdinal();
+            this.ordinal = range.firstIndexInBatch();
             this.endOrdinal = ordinal + range.count();
             this.offset = range.baseOffset();
         }
@@ -127,16 +128,16 @@ abstract class FetchedRangeDecoder {
             this.payload = range.payload();
             this.queue = queue;
             this.timestampMillis = range.timestampMillis();
-            this.endOrdinal = range.firstOrdinal() + range.count();
+            this.endOrdinal = range.firstIndexInBatch() + range.count();
             this.offset = range.baseOffset();
-            this.position = PUBLISH_TABLE_AT + countInPayload * PUBLISH_ROW_BYTES;
-            while (ordinal < range.firstOrdinal()) {
-                position += length(ordinal++);
+            this.position = PUBLISH_MESSAGE_TABLE_POSITION + countInPayload * PUBLISH_TABLE_ROW_BYTES;
+            while (ordinal < range.firstIndexInBatch()) {
+                position += messageLength(ordinal++);
             }
         }
 
-        private int length(int at) {
-            return payload.getInt(PUBLISH_TABLE_AT + at * PUBLISH_ROW_BYTES);
+        private int messageLength(int at) {
+            return payload.getInt(PUBLISH_MESSAGE_TABLE_POSITION + at * PUBLISH_TABLE_ROW_BYTES);
         }
 
         @Override
@@ -144,7 +145,7 @@ abstract class FetchedRangeDecoder {
             int end = Math.min(endOrdinal, ordinal + count);
             List<ReceivedMessage> messages = new ArrayList<>(end - ordinal);
             while (ordinal < end) {
-                int length = length(ordinal++);
+                int length = messageLength(ordinal++);
                 messages.add(new LazyPulledMessage(queue, offset++, timestampMillis, payload.slice(position, length)));
                 position += length;
             }

@@ -99,9 +99,9 @@ final class LeaseRenewer implements AutoCloseable {
         }
         long nextRoundNanos = nowNanos + LeaseRenewalTerms.INTERVAL.toNanos();
         for (List<Lease> leases : byPlace.values()) {
-            for (int from = 0; from < leases.size(); from += LeaseRenewalTerms.HANDLES_MAX) {
+            for (int from = 0; from < leases.size(); from += LeaseRenewalTerms.RECEIPT_HANDLES_MAX) {
                 renew(
-                        leases.subList(from, Math.min(leases.size(), from + LeaseRenewalTerms.HANDLES_MAX)),
+                        leases.subList(from, Math.min(leases.size(), from + LeaseRenewalTerms.RECEIPT_HANDLES_MAX)),
                         nextRoundNanos);
             }
         }

@@ -93,7 +93,7 @@ public final class Message {
      * limits on properties are left out.
      */
     Message withTraceContext() {
-        Map<String, String> trace = TracePropagator.INSTANCE.current();
+        Map<String, String> trace = TracePropagator.INSTANCE.currentTraceHeaders();
         if (trace.isEmpty() || properties.containsKey("traceparent")) {
             return this;
         }

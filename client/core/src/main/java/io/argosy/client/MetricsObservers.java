@@ -74,12 +74,12 @@ final class MetricsObservers {
      */
     private final class TimedSend implements SendListener {
         private final String topic;
-        private final SendListener sender;
+        private final SendListener delegate;
         private final long startNanos = System.nanoTime();
 
-        TimedSend(String topic, SendListener sender) {
+        TimedSend(String topic, SendListener delegate) {
             this.topic = topic;
-            this.sender = sender;
+            this.delegate = delegate;
         }
 
         @Override
@@ -87,7 +87,7 @@ final class MetricsObservers {
             try {
                 recordOutcome(Optional.empty());
             } finally {
-                sender.stored(receipt);
+                delegate.stored(receipt);
             }
         }
 
@@ -96,7 +96,7 @@ final class MetricsObservers {
             try {
                 recordOutcome(Optional.of(failure));
             } finally {
-                sender.failed(failure);
+                delegate.failed(failure);
             }
         }
 

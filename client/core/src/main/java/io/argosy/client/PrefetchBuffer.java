@@ -47,7 +47,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(PrefetchBuffer.class);
 
     private static final MethodDescriptor<PullMessageRequest, PullMessageResponse> PULL =
-            MarshallerOverrides.aliasing(MessagingServiceGrpc.getPullMessageMethod());
+            MarshallerOverrides.withAliasingMarshaller(MessagingServiceGrpc.getPullMessageMethod());
 
     private static final long SHORT_RETRY_MILLIS = 20;
 
@@ -63,12 +63,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      */
     private static final int FETCH_BYTES_MAX = 1 << 20;
 
-    private static final int RUN_BYTES_MIN = 64;
+    private static final int BUFFERED_RANGE_BYTES_MIN = 64;
 
     private static final int FETCH_BYTES_MIN = 64 << 10;
 
     /** The number of responses to prefetch per queue, including the one being requested. */
-    private static final int RESPONSES_AHEAD = 2;
+    private static final int PREFETCHED_RESPONSES_PER_QUEUE = 2;
 
     /**
      * The number of consecutive corrupt fetch responses after which the consumer stops retrying and {@code poll}
@@ -81,9 +81,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      *
      * @param batchMax the maximum number of messages per poll
      * @param bytesMax the buffer limit over all queues; each queue may exceed it by one response
-     * @param longPolling how long a server waits for new messages
+     * @param longPollTimeout how long a server waits for new messages
      */
-    record Limits(int batchMax, long bytesMax, Duration longPolling) {}
+    record Limits(int batchMax, long bytesMax, Duration longPollTimeout) {}
 
     /** A read position, with the UUID of the broker group in which it is valid. */
     record Position(long offset, ByteString groupUuid) {}
@@ -95,8 +95,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final int batchMax;
     private final int bufferMessagesMax;
     private final long bufferBytesMax;
-    private final Duration longPolling;
-    private final Function<QueueRef, CompletableFuture<Long>> resumeOffset;
+    private final Duration longPollTimeout;
+    private final Function<QueueRef, CompletableFuture<Long>> resumeOffsetLookup;
     /**
      * Guards the fields below. A lock is needed because {@link #poll} waits for network threads to fill the buffers.
      */
@@ -109,7 +109,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * Maps each broker group's name to the UUID that it had when the consumer began to read from it. A different UUID
      * means that the broker group was restored or recreated, which invalidates the consumer's read positions there.
      */
-    private final Map<String, ByteString> groupUuids = new HashMap<>();
+    private final Map<String, ByteString> brokerGroupUuids = new HashMap<>();
 
     private final Deque<QueuePrefetcher> readyReaders = new ArrayDeque<>();
     /**
@@ -121,15 +121,15 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private long bufferedBytes;
     private boolean closed;
 
-    /** @param resumeOffset looks up the offset at which the consumer group resumes reading a queue */
+    /** @param resumeOffsetLookup looks up the offset at which the consumer group resumes reading a queue */
     PrefetchBuffer(
             ClusterLink link,
             RequestHeaderSigner signer,
             String group,
             Filter filter,
             Limits limits,
-            Function<QueueRef, CompletableFuture<Long>> resumeOffset) {
-        this.resumeOffset = resumeOffset;
+            Function<QueueRef, CompletableFuture<Long>> resumeOffsetLookup) {
+        this.resumeOffsetLookup = resumeOffsetLookup;
         this.link = link;
         this.signer = signer;
         this.group = group;
@@ -137,15 +137,15 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         this.batchMax = limits.batchMax;
         this.bufferMessagesMax = limits.batchMax * 2;
         this.bufferBytesMax = limits.bytesMax;
-        this.longPolling = limits.longPolling;
+        this.longPollTimeout = limits.longPollTimeout;
     }
 
     @Override
     public void startQueue(QueueRef queue, long offset) {
         runLocked(() -> {
             requireOpen();
-            groupUuids.putIfAbsent(queue.group(), ByteString.EMPTY);
-            reloadIfReplaced();
+            brokerGroupUuids.putIfAbsent(queue.group(), ByteString.EMPTY);
+            reloadPositionsOfRecreatedGroups();
             readers.computeIfAbsent(queue, this::newReader).restart(offset);
         });
     }
@@ -154,13 +154,13 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     public OptionalLong stopQueue(QueueRef queue) {
         lock.lock();
         try {
-            reloadIfReplaced();
+            reloadPositionsOfRecreatedGroups();
             QueuePrefetcher reader = readers.remove(queue);
             if (reader == null) {
                 return OptionalLong.empty();
             }
             reader.stop();
-            return reader.reloading ? OptionalLong.empty() : OptionalLong.of(reader.position);
+            return reader.reloadingPosition ? OptionalLong.empty() : OptionalLong.of(reader.position);
         } finally {
             lock.unlock();
         }
@@ -169,7 +169,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     /** Restarts reading the queue at the given offset. */
     void seek(QueueRef queue, long offset) {
         runLocked(() -> {
-            reloadIfReplaced();
+            reloadPositionsOfRecreatedGroups();
             reader(queue).restart(offset);
         });
     }
@@ -198,9 +198,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     Map<QueueRef, Position> validPositions() {
         Map<QueueRef, Position> positions = new LinkedHashMap<>();
         runLocked(() -> {
-            reloadIfReplaced();
+            reloadPositionsOfRecreatedGroups();
             readers.values().stream()
-                    .filter(reader -> !reader.reloading)
+                    .filter(reader -> !reader.reloadingPosition)
                     .forEach(reader ->
                             positions.put(reader.queue, new Position(reader.position, groupUuid(reader.queue))));
         });
@@ -215,7 +215,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         lock.lock();
         try {
             return readers.containsKey(queue)
-                    ? groupUuids.getOrDefault(queue.group(), ByteString.EMPTY)
+                    ? brokerGroupUuids.getOrDefault(queue.group(), ByteString.EMPTY)
                     : ByteString.EMPTY;
         } finally {
             lock.unlock();
@@ -227,9 +227,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * from a backup or recreated, so the same offsets may now hold different messages. A broker rejects
      * reads that name an outdated UUID, so none of these messages arrives before the new UUID is known.
      */
-    private void reloadIfReplaced() {
-        for (Map.Entry<String, ByteString> known : groupUuids.entrySet()) {
-            ByteString current = link.uuid(known.getKey());
+    private void reloadPositionsOfRecreatedGroups() {
+        for (Map.Entry<String, ByteString> known : brokerGroupUuids.entrySet()) {
+            ByteString current = link.brokerGroupUuid(known.getKey());
             if (!current.isEmpty()
                     && !current.equals(known.getValue())
                     && !known.setValue(current).isEmpty()) {
@@ -269,10 +269,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (otherwise.getAsBoolean()) {
                     return Optional.empty();
                 }
-                reloadIfReplaced();
+                reloadPositionsOfRecreatedGroups();
                 QueuePrefetcher reader = readyReaders.poll();
                 if (reader != null) {
-                    return Optional.of(reader.take());
+                    return Optional.of(reader.takeChunkOrThrow());
                 }
                 long leftNanos = deadlineNanos - System.nanoTime();
                 if (leftNanos <= 0) {
@@ -356,7 +356,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * Whether {@link #position} is invalid because the broker group was restored or recreated. A lookup of the new
          * position is then in progress.
          */
-        boolean reloading;
+        boolean reloadingPosition;
 
         private int generation;
         private boolean fetchPending;
@@ -369,7 +369,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         void restart(long offset) {
             stop();
-            reloading = false;
+            reloadingPosition = false;
             position = offset;
             nextFetchOffset = offset;
             fetch();
@@ -381,22 +381,24 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          */
         void reloadPosition() {
             stop();
-            reloading = true;
+            reloadingPosition = true;
             int lookup = nextGeneration();
-            var unused = resumeOffset
+            var unused = resumeOffsetLookup
                     .apply(queue)
-                    .whenComplete((offset, failed) -> onArrival(lookup, () -> {
+                    .whenComplete((offset, failed) -> runIfCurrentGeneration(lookup, () -> {
                         if (failed == null) {
                             restart(Math.min(offset, position));
                         } else {
                             log.warn("cannot look up the committed offset; retrying queue={}", queue, failed);
                             int pause = nextGeneration();
-                            link.trySchedule(RECHECK_INTERVAL.toMillis(), () -> onArrival(pause, this::reloadPosition));
+                            link.trySchedule(
+                                    RECHECK_INTERVAL.toMillis(),
+                                    () -> runIfCurrentGeneration(pause, this::reloadPosition));
                         }
                     }));
         }
 
-        void restartInNewTopic(long offset) {
+        void restartInRecreatedTopic(long offset) {
             log.warn("the topic was deleted and created again; restarting queue={} offset={}", queue, offset);
             restart(offset);
         }
@@ -456,7 +458,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * are numbered, and {@code forTurn} is this one's number. The action is skipped if a newer request or timer has
          * been started since.
          */
-        void onArrival(int forTurn, Runnable action) {
+        void runIfCurrentGeneration(int forTurn, Runnable action) {
             lock.lock();
             try {
                 if (fetchPending && forTurn == generation) {
@@ -465,7 +467,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 }
             } catch (RuntimeException e) {
                 log.error("a response could not be read queue={} offset={}", queue, nextFetchOffset, e);
-                failed(new CallFailure(
+                onFetchFailed(new CallFailure(
                         CallFailure.Kind.REFUSED,
                         0,
                         "reading " + queue + " at offset " + nextFetchOffset + " failed: " + e));
@@ -488,12 +490,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         void fetchLater(long delayMillis) {
             int pause = nextGeneration();
-            if (!link.trySchedule(delayMillis, () -> onArrival(pause, this::fetch))) {
-                failed(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
+            if (!link.trySchedule(delayMillis, () -> runIfCurrentGeneration(pause, this::fetch))) {
+                onFetchFailed(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
             }
         }
 
-        void failed(CallFailure reason) {
+        void onFetchFailed(CallFailure reason) {
             if (StaleRouteRefresher.isStaleRoute(reason)) {
                 link.staleRoutes().refreshRepeatedly(queue.topic());
             }
@@ -501,7 +503,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             signalReady();
         }
 
-        PolledChunk take() {
+        PolledChunk takeChunkOrThrow() {
             if (isEmpty()) {
                 CallFailure reason = failure == null
                         ? new CallFailure(CallFailure.Kind.REFUSED, 0, "nothing to read in " + queue)
@@ -529,7 +531,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private final class FetchReader extends QueuePrefetcher {
         private final FetchStreamClient fetchClient;
         private final Deque<BufferedRange> buffer = new ArrayDeque<>();
-        private long queueBytes;
+        private long queueBufferedBytes;
         private FetchStreamClient.@Nullable PendingFetch pendingFetch;
         /** The number of consecutive fetch responses for this queue that could not be decoded. */
         private int corruptResponses;
@@ -551,8 +553,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         @Override
         void clear() {
             buffer.clear();
-            bufferedBytes -= queueBytes;
-            queueBytes = 0;
+            bufferedBytes -= queueBufferedBytes;
+            queueBufferedBytes = 0;
         }
 
         @Override
@@ -562,11 +564,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         @Override
         boolean isFull() {
-            return queueBytes > (long) (RESPONSES_AHEAD - 1) * fetchBytes();
+            return queueBufferedBytes > (long) (PREFETCHED_RESPONSES_PER_QUEUE - 1) * fetchSizeBytes();
         }
 
-        private int fetchBytes() {
-            long share = bufferBytesMax / RESPONSES_AHEAD / Math.max(1, readers.size());
+        private int fetchSizeBytes() {
+            long share = bufferBytesMax / PREFETCHED_RESPONSES_PER_QUEUE / Math.max(1, readers.size());
             return (int) Math.max(FETCH_BYTES_MIN, Math.min(FETCH_BYTES_MAX, share));
         }
 
@@ -578,11 +580,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             .setGroup(group)
                             .setQueueId(queue.queueId())
                             .setOffset(nextFetchOffset)
-                            .setBytesMax(fetchBytes())
-                            .setWaitMillis((int) longPolling.toMillis()),
+                            .setBytesMax(fetchSizeBytes())
+                            .setWaitMillis((int) longPollTimeout.toMillis()),
                     ResponseCallback.of(
-                            response -> onArrival(generation, () -> onFetchResponse(response)),
-                            failure -> onArrival(generation, () -> failed(failure))));
+                            response -> runIfCurrentGeneration(generation, () -> onFetchResponse(response)),
+                            failure -> runIfCurrentGeneration(generation, () -> onFetchFailed(failure))));
         }
 
         private void onFetchResponse(ParsedFetchResponse response) {
@@ -592,7 +594,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     for (FetchedMessageRange range : response.ranges()) {
                         BufferedRange buffered = new BufferedRange(range);
                         buffer.add(buffered);
-                        queueBytes += buffered.bytes();
+                        queueBufferedBytes += buffered.bytes();
                         bufferedBytes += buffered.bytes();
                     }
                     nextFetchOffset = response.nextOffset();
@@ -600,16 +602,16 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     fetch();
                 }
                 case Code.MESSAGE_NOT_FOUND_VALUE -> fetchLater(0);
-                case Code.PRECONDITION_FAILED_VALUE -> restartInNewTopic(response.nextOffset());
+                case Code.PRECONDITION_FAILED_VALUE -> restartInRecreatedTopic(response.nextOffset());
                 default -> {
                     Status status = Status.newBuilder()
                             .setCodeValue(response.code())
                             .setMessage(response.message())
                             .build();
-                    CallFailure failure =
-                            StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetchOffset);
+                    CallFailure failure = StatusCodeClassifier.toCallFailure(
+                            status, "reading " + queue + " at offset " + nextFetchOffset);
                     if (failure.kind() == CallFailure.Kind.REFUSED) {
-                        failed(failure);
+                        onFetchFailed(failure);
                     } else {
                         fetchLater(SHORT_RETRY_MILLIS);
                     }
@@ -626,7 +628,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             position = run.fetched.baseOffset() + run.fetched.count() - run.remainingMessages;
             if (run.remainingMessages == 0) {
                 buffer.removeFirst();
-                queueBytes -= run.bytes();
+                queueBufferedBytes -= run.bytes();
                 bufferedBytes -= run.bytes();
             }
             int seen = restarts();
@@ -673,7 +675,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (++corruptResponses >= CORRUPT_RESPONSES_MAX) {
                     corruptResponses = 0;
                     stop();
-                    failed(new CallFailure(
+                    onFetchFailed(new CallFailure(
                             CallFailure.Kind.REFUSED,
                             0,
                             "reading " + queue + " at offset " + from + " failed: " + reason.getMessage()));
@@ -704,7 +706,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
              * few bytes.
              */
             int bytes() {
-                return Math.max(RUN_BYTES_MIN, fetched.payload().remaining());
+                return Math.max(BUFFERED_RANGE_BYTES_MIN, fetched.payload().remaining());
             }
         }
     }
@@ -754,19 +756,19 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     .setOffset(nextFetchOffset)
                     .setBatchSize(batchMax)
                     .setFilterExpression(filter.toProto())
-                    .setLongPollingTimeout(ProtoTimes.toProto(longPolling))
+                    .setLongPollingTimeout(ProtoTimes.toProto(longPollTimeout))
                     .build();
             stream = ServerStreamingCall.start(
                             link,
                             queue.group(),
                             PULL,
                             request,
-                            signer.withExpectedGroup(queue.group(), link.uuid(queue.group())),
+                            signer.withExpectedBrokerGroup(queue.group(), link.brokerGroupUuid(queue.group())),
                             "reading " + queue,
-                            longPolling.plus(link.settings().requestTimeout()),
+                            longPollTimeout.plus(link.settings().requestTimeout()),
                             ResponseCallback.of(
-                                    parts -> onArrival(generation, () -> onFetchResponse(parts)),
-                                    failure -> onArrival(generation, () -> onStreamFailure(failure))))
+                                    parts -> runIfCurrentGeneration(generation, () -> onFetchResponse(parts)),
+                                    failure -> runIfCurrentGeneration(generation, () -> onStreamFailure(failure))))
                     .orElse(null);
         }
 
@@ -791,12 +793,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
             Code code = status.getCode();
             if (code == Code.PRECONDITION_FAILED && next >= 0) {
-                restartInNewTopic(next);
+                restartInRecreatedTopic(next);
                 return;
             }
             if (code != Code.OK && code != Code.MESSAGE_NOT_FOUND) {
-                onStreamFailure(
-                        StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetchOffset));
+                onStreamFailure(StatusCodeClassifier.toCallFailure(
+                        status, "reading " + queue + " at offset " + nextFetchOffset));
                 return;
             }
             // The server skips filtered and deleted messages, and returns the offset at which to continue.
@@ -812,7 +814,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         private void onStreamFailure(CallFailure failure) {
             stream = null;
             if (failure.kind() == CallFailure.Kind.REFUSED || failure.kind() == CallFailure.Kind.CLOSED) {
-                failed(failure);
+                onFetchFailed(failure);
             } else {
                 fetchLater(SHORT_RETRY_MILLIS);
             }

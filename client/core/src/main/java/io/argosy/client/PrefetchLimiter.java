@@ -28,10 +28,10 @@ final class PrefetchLimiter {
     /**
      * The push consumer's options that limit prefetching.
      *
-     * @param receives the number of concurrent receive requests per topic, among which the messages to prefetch are
+     * @param concurrentReceivesPerTopic the number of concurrent receive requests per topic, among which the messages to prefetch are
      *     divided
      */
-    record Limits(int messagesMax, long bytesMax, int concurrency, int receives) {}
+    record Limits(int messagesMax, long bytesMax, int concurrency, int concurrentReceivesPerTopic) {}
 
     private record Waiter(int requestedMessages, IntConsumer onGranted) {}
 
@@ -45,8 +45,8 @@ final class PrefetchLimiter {
     private long cachedBytes;
     private int reservedMessages;
     private long windowStartNanos;
-    private int finishedInWindow;
-    private int finishedInLastWindow;
+    private int processedInWindow;
+    private int processedInLastWindow;
 
     PrefetchLimiter(Limits limits, LongSupplier nanoClock) {
         this.limits = limits;
@@ -82,20 +82,20 @@ final class PrefetchLimiter {
     }
 
     /** Records that the listener has finished a message. */
-    void onFinished(long bytes) {
+    void onMessageProcessed(long bytes) {
         long nowNanos = nanoClock.getAsLong();
         synchronized (this) {
             advanceWindow(nowNanos);
-            finishedInWindow++;
+            processedInWindow++;
         }
-        onDropped(bytes);
+        onMessageDropped(bytes);
     }
 
     /**
-     * Frees the cache space of a message that was discarded without being processed. Unlike {@code onFinished}, this does
+     * Frees the cache space of a message that was discarded without being processed. Unlike {@code onMessageProcessed}, this does
      * not affect the measured processing rate.
      */
-    void onDropped(long bytes) {
+    void onMessageDropped(long bytes) {
         synchronized (this) {
             cachedMessages--;
             cachedBytes -= bytes;
@@ -119,8 +119,8 @@ final class PrefetchLimiter {
     private void advanceWindow(long nowNanos) {
         long elapsedNanos = nowNanos - windowStartNanos;
         if (elapsedNanos >= WINDOW_NANOS) {
-            finishedInLastWindow = elapsedNanos < 2 * WINDOW_NANOS ? finishedInWindow : 0;
-            finishedInWindow = 0;
+            processedInLastWindow = elapsedNanos < 2 * WINDOW_NANOS ? processedInWindow : 0;
+            processedInWindow = 0;
             windowStartNanos = nowNanos - elapsedNanos % WINDOW_NANOS;
         }
     }
@@ -131,11 +131,11 @@ final class PrefetchLimiter {
      */
     private int availableCapacity() {
         advanceWindow(nanoClock.getAsLong());
-        int belowTarget = limits.concurrency + Math.max(finishedInWindow, finishedInLastWindow) - cachedMessages;
+        int belowTarget = limits.concurrency + Math.max(processedInWindow, processedInLastWindow) - cachedMessages;
         if (belowTarget <= 0 || cachedBytes >= limits.bytesMax) {
             return 0;
         }
-        int share = (belowTarget + limits.receives - 1) / limits.receives;
+        int share = (belowTarget + limits.concurrentReceivesPerTopic - 1) / limits.concurrentReceivesPerTopic;
         return Math.min(share, limits.messagesMax - cachedMessages - reservedMessages);
     }
 

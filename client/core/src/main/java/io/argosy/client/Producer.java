@@ -74,7 +74,7 @@ public final class Producer implements AutoCloseable {
     private final RequestHeaderSigner signer;
     private final SendBufferLimiter buffer;
     private final AccumulatingBatchSender batchSender;
-    private final DelayedAndHalfBatchSender pendingSender;
+    private final DelayedAndHalfBatchSender delayedAndHalfSender;
     private final OrderedSender ordered;
     private final RecallAndTransactionRpcs rpcs;
     private final AtomicSend.ProducerContext atomicSendContext;
@@ -84,7 +84,7 @@ public final class Producer implements AutoCloseable {
     /** The topics for which the broker may ask this producer whether an open transaction should commit or roll back. */
     private final Set<String> transactionTopics = ConcurrentHashMap.newKeySet();
 
-    private final Consumer<TopicRoute> routeListener = this::onRoute;
+    private final Consumer<TopicRoute> routeListener = this::onRouteUpdate;
     private volatile int bodyBytesMax = BODY_BYTES_MAX;
     private volatile boolean closed;
 
@@ -95,20 +95,22 @@ public final class Producer implements AutoCloseable {
         this.signer = client.newSigner();
         this.buffer = new SendBufferLimiter(options.bufferBytes());
         ClusterLink link = client.link();
-        MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.initialIdCounter());
+        MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.initialMessageIdCounter());
         var inFlight = new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax());
         SenderContext context =
-                new SenderContext(link, signer, new BufferOwner(), options, inFlight, client.firstQueue());
-        this.batchSender = new AccumulatingBatchSender(context, client.newProducerId(), client.initialIdCounter());
+                new SenderContext(link, signer, new BufferOwner(), options, inFlight, client.firstQueueSeed());
+        this.batchSender =
+                new AccumulatingBatchSender(context, client.newProducerId(), client.initialMessageIdCounter());
         this.ordered = new OrderedSender(context, ids, client::newProducerId);
-        this.pendingSender = new DelayedAndHalfBatchSender(context, client::newProducerId, client::initialIdCounter);
+        this.delayedAndHalfSender =
+                new DelayedAndHalfBatchSender(context, client::newProducerId, client::initialMessageIdCounter);
         this.rpcs = new RecallAndTransactionRpcs(link, signer, options.deliveryTimeout());
         this.atomicSendContext = new AtomicSend.ProducerContext(link, signer, ids, options.deliveryTimeout());
         this.checks = checker.map(transactionChecker -> new TransactionCheckRunner(transactionChecker, rpcs));
         this.transactionTopics.addAll(checked);
         this.sessions = new BrokerSessions(link, signer, new SessionOwner());
         link.addRouteListener(routeListener);
-        client.register(this);
+        client.registerResource(this);
         checked.forEach(this::openSessions);
     }
 
@@ -245,7 +247,7 @@ public final class Producer implements AutoCloseable {
     }
 
     private CompletableFuture<Void> flushAll() {
-        return CompletableFuture.allOf(batchSender.flush(), pendingSender.flush(), ordered.flush());
+        return CompletableFuture.allOf(batchSender.flush(), delayedAndHalfSender.flush(), ordered.flush());
     }
 
     /** Returns the number of bytes that this producer has accepted and the cluster has not yet acknowledged. */
@@ -269,12 +271,12 @@ public final class Producer implements AutoCloseable {
         }
         buffer.close();
         batchSender.close();
-        pendingSender.close();
+        delayedAndHalfSender.close();
         ordered.close();
         checks.ifPresent(TransactionCheckRunner::close);
         client.link().removeRouteListener(routeListener);
         sessions.close();
-        client.closed(this);
+        client.unregisterResource(this);
     }
 
     /**
@@ -289,7 +291,7 @@ public final class Producer implements AutoCloseable {
         int bodyBytes = message.body().remaining();
         checkBody(bodyBytes);
         int messageBytes = bodyBytes + attributeBytes(message);
-        TopicSendBacklogs topic = topic(message.topic());
+        TopicSendBacklogs topic = backlogsOf(message.topic());
         boolean single = half || OrderedSender.handles(message);
         int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : AccumulatingBatchSender.OVERHEAD_BYTES);
         // Never wait for buffer space inside a send callback: the callback runs on the thread that frees that space.
@@ -301,7 +303,7 @@ public final class Producer implements AutoCloseable {
             buffer.acquire(heldBytes, options.maxBlock());
         }
         try {
-            if (single && pendingSender.add(message, half, messageBytes, listener, heldBytes)) {
+            if (single && delayedAndHalfSender.add(message, half, messageBytes, listener, heldBytes)) {
                 return true;
             }
             if (single) {
@@ -332,11 +334,11 @@ public final class Producer implements AutoCloseable {
         long texts = 0;
         Optional<Violation> broken = Optional.empty();
         if (message.tag().isPresent()) {
-            broken = MessageAttributeRules.tag(message.tag().get());
+            broken = MessageAttributeRules.checkTag(message.tag().get());
             texts += utf8Bytes(message.tag().get());
         }
         for (String key : message.keys()) {
-            broken = broken.or(() -> MessageAttributeRules.key(key));
+            broken = broken.or(() -> MessageAttributeRules.checkKey(key));
             texts += utf8Bytes(key);
         }
         for (Map.Entry<String, String> property : message.properties().entrySet()) {
@@ -372,14 +374,14 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    private TopicSendBacklogs topic(String name) {
+    private TopicSendBacklogs backlogsOf(String name) {
         TopicSendBacklogs known = topics.get(name);
         if (known != null) {
             return known;
         }
         TopicRoute route = client.route(name, routeTimeout());
-        TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batchSender.topic(route));
-        route.groups().forEach(sessions::ensureSession);
+        TopicSendBacklogs queues = topics.computeIfAbsent(name, topic -> batchSender.newTopicBacklogs(route));
+        route.brokerGroups().forEach(sessions::ensureSession);
         return queues;
     }
 
@@ -388,15 +390,15 @@ public final class Producer implements AutoCloseable {
         return options.maxBlock().isZero() ? client.link().settings().requestTimeout() : options.maxBlock();
     }
 
-    private void onRoute(TopicRoute route) {
+    private void onRouteUpdate(TopicRoute route) {
         TopicSendBacklogs known = topics.get(route.topic());
         if (known != null) {
             batchSender.updateRoute(known, route);
-            pendingSender.updateRoute(route);
+            delayedAndHalfSender.updateRoute(route);
             ordered.updateRoute(route);
         }
         if (known != null || transactionTopics.contains(route.topic())) {
-            route.groups().forEach(sessions::ensureSession);
+            route.brokerGroups().forEach(sessions::ensureSession);
         }
     }
 
@@ -408,7 +410,7 @@ public final class Producer implements AutoCloseable {
     private void openSessions(String topic) {
         client.link().route(topic, routeTimeout()).whenComplete((route, failure) -> {
             if (failure == null) {
-                route.groups().forEach(sessions::ensureSession);
+                route.brokerGroups().forEach(sessions::ensureSession);
             } else if (!closed) {
                 log.warn("cannot receive transaction status checks yet topic={}: {}", topic, failure.getMessage());
                 client.link().trySchedule(RETRY_MILLIS, () -> openSessions(topic));
@@ -510,7 +512,7 @@ public final class Producer implements AutoCloseable {
          */
         public Builder batch(int bytesMax, int countMax) {
             batchBytesMax = ArgumentChecks.requireInRange(bytesMax, 1, 3 << 20, "batchBytesMax");
-            batchCountMax = ArgumentChecks.requireInRange(countMax, 1, CompactBatch.COUNT_MAX, "batchCountMax");
+            batchCountMax = ArgumentChecks.requireInRange(countMax, 1, CompactBatch.MESSAGE_COUNT_MAX, "batchCountMax");
             return this;
         }
 
@@ -573,7 +575,7 @@ public final class Producer implements AutoCloseable {
         public Builder transactionChecker(TransactionChecker responses, String... topics) {
             checker = Optional.of(responses);
             transactionTopics = Set.of(topics);
-            transactionTopics.forEach(ArgumentChecks::topic);
+            transactionTopics.forEach(ArgumentChecks::requireValidTopic);
             return this;
         }
 

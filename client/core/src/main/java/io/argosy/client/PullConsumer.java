@@ -78,7 +78,7 @@ public final class PullConsumer implements AutoCloseable {
                 sessions::ensureSession);
         this.routeWatcher =
                 new AssignedTopicRouteWatcher(link, offsets::resumeOffset, this::startAddedQueue, buffer::stopQueue);
-        client.register(this);
+        client.registerResource(this);
     }
 
     private Map<String, Filter> topics() {
@@ -112,7 +112,7 @@ public final class PullConsumer implements AutoCloseable {
                 && assigned().stream().anyMatch(queue -> queue.topic().equals(topic))) {
             throw new IllegalStateException("queues of topic " + topic + " are assigned: unassign them first");
         }
-        return subscriptions.subscribe(ArgumentChecks.topic(topic));
+        return subscriptions.subscribe(ArgumentChecks.requireValidTopic(topic));
     }
 
     /**
@@ -273,22 +273,22 @@ public final class PullConsumer implements AutoCloseable {
 
     /** Returns the offset of the oldest retained message. */
     public long beginningOffset(QueueRef queue) {
-        return query(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH);
+        return queryOffset(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH);
     }
 
     /** Returns the offset that the next stored message will get. */
     public long endOffset(QueueRef queue) {
-        return query(queue, QueryOffsetPolicy.END, Instant.EPOCH);
+        return queryOffset(queue, QueryOffsetPolicy.END, Instant.EPOCH);
     }
 
     /** Returns the offset of the first message stored at or after the time, or the end offset if there is none. */
     public long offsetAt(QueueRef queue, Instant time) {
-        return query(queue, QueryOffsetPolicy.TIMESTAMP, time);
+        return queryOffset(queue, QueryOffsetPolicy.TIMESTAMP, time);
     }
 
-    private long query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
+    private long queryOffset(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
         requireInRoute(queue);
-        return ArgosyClient.await(offsets.query(queue, policy, time));
+        return ArgosyClient.await(offsets.queryOffset(queue, policy, time));
     }
 
     /**
@@ -307,7 +307,7 @@ public final class PullConsumer implements AutoCloseable {
         } finally {
             buffer.close();
             sessions.close();
-            client.closed(this);
+            client.unregisterResource(this);
         }
     }
 
@@ -317,7 +317,7 @@ public final class PullConsumer implements AutoCloseable {
      */
     private void requireInRoute(QueueRef queue) {
         Collection<String> groups =
-                client.route(queue.topic(), link.settings().requestTimeout()).groups();
+                client.route(queue.topic(), link.settings().requestTimeout()).brokerGroups();
         if (!groups.contains(queue.group())) {
             throw new ArgosyException.Refused("topic " + queue.topic() + " has no queue in group " + queue.group(), 0);
         }

@@ -83,24 +83,24 @@ public final class PushConsumer implements AutoCloseable {
     private final Map<String, Filter> topics;
     private final MessageListener listener;
     private final int cacheMessagesMax;
-    private final int receivesPerGroup;
+    private final int receivesPerBrokerGroup;
     private final boolean reportsFailures;
     private final Duration closeTimeout;
     private final ReceiveAndAckRpcs rpcs;
     private final LeaseRenewer leases;
-    private final AckSender results;
+    private final AckSender ackSender;
     private final BrokerSessions sessions;
     private final ExecutorService threads;
     private final PrefetchLimiter prefetch;
-    private final AtomicLong nextTraceNanos;
+    private final AtomicLong nextStackTraceNanos;
 
     /** The latest route of each topic. */
     private final Map<String, TopicRoute> routes = new ConcurrentHashMap<>();
 
     private final Map<ReceiveLoopKey, ReceiveLoop> loops = new ConcurrentHashMap<>();
-    private final Consumer<TopicRoute> routeListener = this::onRoute;
+    private final Consumer<TopicRoute> routeListener = this::onRouteUpdate;
     private volatile RetryDelays retryDelays = RetryDelays.DEFAULT;
-    private volatile Duration longPolling = Duration.ofSeconds(20);
+    private volatile Duration longPollTimeout = Duration.ofSeconds(20);
     private volatile int defaultBatchSize = 32;
     private volatile boolean closed;
 
@@ -119,18 +119,18 @@ public final class PushConsumer implements AutoCloseable {
                 new PrefetchLimiter.Limits(
                         builder.cacheMessagesMax, builder.cacheBytesMax, builder.concurrency, builder.receivesPerGroup),
                 link::nanoTime);
-        this.receivesPerGroup = builder.receivesPerGroup;
+        this.receivesPerBrokerGroup = builder.receivesPerGroup;
         this.reportsFailures = builder.reportsFailures;
         this.closeTimeout = builder.closeTimeout;
-        this.nextTraceNanos = new AtomicLong(link.nanoTime());
-        RequestHeaderSigner signer = client.newConcurrentSigner();
+        this.nextStackTraceNanos = new AtomicLong(link.nanoTime());
+        RequestHeaderSigner signer = client.newConcurrentConsumerSigner();
         this.rpcs = new ReceiveAndAckRpcs(link, signer, builder.group, ACK_TIMEOUT);
         this.leases = new LeaseRenewer(link, rpcs);
-        this.results = new AckSender(link, rpcs, leases, () -> closed);
+        this.ackSender = new AckSender(link, rpcs, leases, () -> closed);
         this.threads = builder.threads.orElseGet(() -> DaemonThreads.pool(
                 "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
         this.sessions = new BrokerSessions(link, signer, new SessionOwner(signer.namespace(), builder.group));
-        client.register(this);
+        client.registerResource(this);
         link.addRouteListener(routeListener);
         topics.keySet().forEach(this::start);
     }
@@ -143,7 +143,7 @@ public final class PushConsumer implements AutoCloseable {
     private void start(String topic) {
         link.route(topic, link.settings().requestTimeout()).whenComplete((route, failure) -> {
             if (failure == null) {
-                onRoute(route);
+                onRouteUpdate(route);
             } else if (!closed) {
                 log.warn("cannot consume topic={} yet: {}", topic, failure.getMessage());
                 link.trySchedule(LONG_RETRY_MILLIS, () -> start(topic));
@@ -151,14 +151,14 @@ public final class PushConsumer implements AutoCloseable {
         });
     }
 
-    private void onRoute(TopicRoute route) {
+    private void onRouteUpdate(TopicRoute route) {
         if (!topics.containsKey(route.topic()) || closed) {
             return;
         }
         routes.put(route.topic(), route);
-        for (String brokerGroup : route.groups()) {
+        for (String brokerGroup : route.brokerGroups()) {
             sessions.ensureSession(brokerGroup);
-            for (int i = 0; i < receivesPerGroup; i++) {
+            for (int i = 0; i < receivesPerBrokerGroup; i++) {
                 ReceiveLoop loop = new ReceiveLoop(route.topic(), brokerGroup, i);
                 if (loops.putIfAbsent(new ReceiveLoopKey(route.topic(), brokerGroup, i), loop) == null) {
                     loop.requestNext();
@@ -168,13 +168,13 @@ public final class PushConsumer implements AutoCloseable {
     }
 
     /** Identifies a receive loop. The number distinguishes the parallel loops of one topic and broker group. */
-    private record ReceiveLoopKey(String topic, String brokerGroup, int number) {}
+    private record ReceiveLoopKey(String topic, String brokerGroup, int loopIndex) {}
 
     /** Sends receive requests for one topic to one broker group, one at a time. */
     private final class ReceiveLoop implements ResponseCallback<List<ReceivedMessage>> {
         private final String topic;
         private final String brokerGroup;
-        private final int number;
+        private final int loopIndex;
 
         /**
          * The ID by which the broker recognizes a retried receive request. The consumer keeps the same ID until
@@ -190,15 +190,15 @@ public final class PushConsumer implements AutoCloseable {
 
         private volatile @Nullable ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse> stream;
 
-        ReceiveLoop(String topic, String brokerGroup, int number) {
+        ReceiveLoop(String topic, String brokerGroup, int loopIndex) {
             this.topic = topic;
             this.brokerGroup = brokerGroup;
-            this.number = number;
+            this.loopIndex = loopIndex;
         }
 
         void requestNext() {
             if (!closed) {
-                prefetch.reserve(batch(), this::receive);
+                prefetch.reserve(nextReceiveBatchSize(), this::receive);
             }
         }
 
@@ -215,7 +215,7 @@ public final class PushConsumer implements AutoCloseable {
                                     topics.getOrDefault(topic, Filter.ALL),
                                     reservedMessages,
                                     Optional.empty(),
-                                    prefetch.hasWaiters() ? SHORT_POLL : longPolling,
+                                    prefetch.hasWaiters() ? SHORT_POLL : longPollTimeout,
                                     attemptId),
                             this)
                     .orElse(null);
@@ -252,7 +252,7 @@ public final class PushConsumer implements AutoCloseable {
         }
 
         @Override
-        public void failed(CallFailure failure) {
+        public void onFailure(CallFailure failure) {
             prefetch.onReceived(reservedMessages, 0, 0);
             if (closed || link.isClosed()) {
                 return;
@@ -260,8 +260,8 @@ public final class PushConsumer implements AutoCloseable {
             // Stop receiving from a broker group that has left the topic's route. This is checked only after a failure,
             // because a name server that has just started may omit a healthy broker group.
             TopicRoute route = routes.get(topic);
-            if (route != null && !route.groups().contains(brokerGroup)) {
-                loops.remove(new ReceiveLoopKey(topic, brokerGroup, number));
+            if (route != null && !route.brokerGroups().contains(brokerGroup)) {
+                loops.remove(new ReceiveLoopKey(topic, brokerGroup, loopIndex));
                 return;
             }
             log.debug("receive failed topic={} reason={}", topic, failure.getMessage());
@@ -286,7 +286,7 @@ public final class PushConsumer implements AutoCloseable {
      * <p>The result is normally the batch size that the broker suggests. It is raised if all concurrent requests would
      * still fit in half of the cache. It is lowered if they would not fit in the whole cache.
      */
-    private int batch() {
+    private int nextReceiveBatchSize() {
         int loopsNow = Math.max(1, loops.size());
         int large = Math.max(defaultBatchSize, Math.min(BATCH_MAX, cacheMessagesMax / (2 * loopsNow)));
         return Math.max(1, Math.min(large, cacheMessagesMax / loopsNow));
@@ -312,15 +312,15 @@ public final class PushConsumer implements AutoCloseable {
             return;
         }
         try {
-            Optional<String> rejection = call(message);
+            Optional<String> rejection = invokeListener(message);
             if (interrupted) {
                 // The message did not cause a failure, and a normal return may have left the work unfinished.
                 return;
             }
             if (rejection.isEmpty()) {
-                results.ack(lease);
+                ackSender.ack(lease);
             } else {
-                results.nack(lease, retryDelays.delayAfter(message.deliveryAttempt()), rejection.get());
+                ackSender.nack(lease, retryDelays.delayAfter(message.deliveryAttempt()), rejection.get());
             }
         } catch (RuntimeException | Error e) {
             // Neither an ack nor a nack will be sent. Stop renewing the lease, so that it expires and the broker
@@ -328,7 +328,7 @@ public final class PushConsumer implements AutoCloseable {
             leases.release(lease);
             throw e;
         } finally {
-            prefetch.onFinished(message.bodySizeBytes());
+            prefetch.onMessageProcessed(message.bodySizeBytes());
         }
     }
 
@@ -336,7 +336,7 @@ public final class PushConsumer implements AutoCloseable {
      * Calls the application's listener for one message. Returns an empty Optional on success. On failure, returns the
      * error text to send to the broker, which may be an empty string.
      */
-    private Optional<String> call(ReceivedMessage message) {
+    private Optional<String> invokeListener(ReceivedMessage message) {
         try {
             ConsumeResult result =
                     TracePropagator.INSTANCE.runInContext(message::traceHeaders, () -> listener.consume(message));
@@ -356,8 +356,9 @@ public final class PushConsumer implements AutoCloseable {
      */
     private void logFailure(ReceivedMessage message, Throwable thrown) {
         long nowNanos = link.nanoTime();
-        long dueNanos = nextTraceNanos.get();
-        if (nowNanos - dueNanos >= 0 && nextTraceNanos.compareAndSet(dueNanos, nowNanos + STACK_TRACE_INTERVAL_NANOS)) {
+        long dueNanos = nextStackTraceNanos.get();
+        if (nowNanos - dueNanos >= 0
+                && nextStackTraceNanos.compareAndSet(dueNanos, nowNanos + STACK_TRACE_INTERVAL_NANOS)) {
             log.warn("listener failed message={} attempt={}", message, message.deliveryAttempt(), thrown);
         } else {
             log.warn(
@@ -377,7 +378,7 @@ public final class PushConsumer implements AutoCloseable {
      * may count an expired lease as a delivery attempt.
      */
     private void drop(ReceivedMessage message) {
-        prefetch.onDropped(message.bodySizeBytes());
+        prefetch.onMessageDropped(message.bodySizeBytes());
     }
 
     /**
@@ -396,11 +397,11 @@ public final class PushConsumer implements AutoCloseable {
             loops.values().forEach(ReceiveLoop::cancel);
             stopListeners();
             if (!CallbackDeadlockGuard.isInCallback()) {
-                CallbackDeadlockGuard.awaitCompletion(results.idleFuture(), ACK_TIMEOUT);
+                CallbackDeadlockGuard.awaitCompletion(ackSender.idleFuture(), ACK_TIMEOUT);
             }
             leases.close();
             sessions.close();
-            client.closed(this);
+            client.unregisterResource(this);
         } finally {
             terminated.countDown();
         }
@@ -455,7 +456,7 @@ public final class PushConsumer implements AutoCloseable {
             }
             Duration polling = ProtoTimes.toJava(settings.getSubscription().getLongPollingTimeout());
             if (polling.compareTo(Duration.ofSeconds(1)) >= 0) {
-                longPolling = polling;
+                longPollTimeout = polling;
             }
             int batch = settings.getSubscription().getReceiveBatchSize();
             if (batch > 0) {
@@ -469,7 +470,7 @@ public final class PushConsumer implements AutoCloseable {
             CompletableFuture<Status> result = new CompletableFuture<>();
             try {
                 threads.execute(() -> result.complete(Status.newBuilder()
-                        .setCode(call(message).isEmpty() ? Code.OK : Code.FAILED_TO_CONSUME_MESSAGE)
+                        .setCode(invokeListener(message).isEmpty() ? Code.OK : Code.FAILED_TO_CONSUME_MESSAGE)
                         .build()));
             } catch (RejectedExecutionException e) {
                 result.complete(
@@ -495,7 +496,7 @@ public final class PushConsumer implements AutoCloseable {
 
         Builder(ArgosyClient client, String group) {
             this.client = client;
-            this.group = ArgumentChecks.group(group);
+            this.group = ArgumentChecks.requireValidGroup(group);
         }
 
         /** Subscribes to all messages of a topic. Call this method once per topic. */
@@ -509,7 +510,7 @@ public final class PushConsumer implements AutoCloseable {
          * @throws ArgosyException.Refused if the topic name is invalid
          */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(ArgumentChecks.topic(topic), filter);
+            topics.put(ArgumentChecks.requireValidTopic(topic), filter);
             return this;
         }
 

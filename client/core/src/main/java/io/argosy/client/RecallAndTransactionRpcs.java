@@ -52,7 +52,7 @@ final class RecallAndTransactionRpcs {
 
     private CompletableFuture<Boolean> recallByRoute(String topic, String recallHandle) {
         return link.route(topic, timeout).thenCompose(route -> {
-            if (route.groups().isEmpty()) {
+            if (route.brokerGroups().isEmpty()) {
                 throw ArgosyException.of(MissingQueueErrors.noWritableQueue(topic));
             }
             return recall(
@@ -60,7 +60,7 @@ final class RecallAndTransactionRpcs {
                             .setTopic(RouteQueue.resource(signer.namespace(), topic))
                             .setRecallHandle(recallHandle)
                             .build(),
-                    route.groups());
+                    route.brokerGroups());
         });
     }
 

@@ -40,7 +40,7 @@ final class ReceiveAndAckRpcs {
     private static final int ANY_QUEUE = -1;
 
     private static final MethodDescriptor<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
-            MarshallerOverrides.aliasing(MessagingServiceGrpc.getReceiveMessageMethod());
+            MarshallerOverrides.withAliasingMarshaller(MessagingServiceGrpc.getReceiveMessageMethod());
 
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
@@ -72,7 +72,7 @@ final class ReceiveAndAckRpcs {
             Filter filter,
             int messagesMax,
             Optional<Duration> invisibleDuration,
-            Duration longPolling,
+            Duration longPollTimeout,
             String attemptId) {}
 
     /** A topic in one broker group. */
@@ -101,7 +101,7 @@ final class ReceiveAndAckRpcs {
                 .setFilterExpression(receive.filter.toProto())
                 .setBatchSize(receive.messagesMax)
                 .setAutoRenew(receive.invisibleDuration.isEmpty())
-                .setLongPollingTimeout(ProtoTimes.toProto(receive.longPolling))
+                .setLongPollingTimeout(ProtoTimes.toProto(receive.longPollTimeout))
                 .setAttemptId(receive.attemptId);
         receive.invisibleDuration.ifPresentOrElse(
                 time -> request.setInvisibleDuration(ProtoTimes.toProto(time)),
@@ -114,8 +114,8 @@ final class ReceiveAndAckRpcs {
                 request.build(),
                 signer,
                 what,
-                receive.longPolling.plus(link.settings().requestTimeout()),
-                ResponseCallback.of(parts -> unpackResponses(receive, what, parts, reply), reply::failed));
+                receive.longPollTimeout.plus(link.settings().requestTimeout()),
+                ResponseCallback.of(parts -> unpackResponses(receive, what, parts, reply), reply::onFailure));
     }
 
     private static void unpackResponses(
@@ -140,14 +140,14 @@ final class ReceiveAndAckRpcs {
         if (status.getCode() == Code.OK && !whole && receive.invisibleDuration.isEmpty()) {
             // The response stream ended early, so report a failure. The caller's retry carries the same attempt ID, by
             // which the broker recognizes it and resends the same messages immediately.
-            reply.failed(new CallFailure(
+            reply.onFailure(new CallFailure(
                     CallFailure.Kind.UNKNOWN_OUTCOME, 0, what + " ended in the middle of the response"));
         } else if (status.getCode() == Code.OK) {
             reply.onResponse(messages);
         } else if (status.getCode() == Code.MESSAGE_NOT_FOUND) {
             reply.onResponse(List.of());
         } else {
-            reply.failed(StatusCodeClassifier.failure(status, what));
+            reply.onFailure(StatusCodeClassifier.toCallFailure(status, what));
         }
     }
 
@@ -198,7 +198,7 @@ final class ReceiveAndAckRpcs {
 
     /**
      * Asks the broker to extend this consumer's leases (temporary claims) on the given messages. There must be 1 to
-     * {@link LeaseRenewalTerms#HANDLES_MAX} messages, all of one topic in one broker group.
+     * {@link LeaseRenewalTerms#RECEIPT_HANDLES_MAX} messages, all of one topic in one broker group.
      */
     CompletableFuture<RenewLeasesResponse> renewLeases(List<MessageHandle> messages, Duration requestTimeout) {
         TopicLocation location = messages.get(0).location;
@@ -220,8 +220,9 @@ final class ReceiveAndAckRpcs {
      * Hides a received message from its consumer group for the given duration from now, after which it is redelivered.
      * Stores the broker's new receipt handle in the message.
      */
-    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(ReceivedMessage message, Duration invisible) {
-        return changeInvisible(MessageHandle.of(message), invisible, "").thenApply(response -> {
+    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisibleDuration(
+            ReceivedMessage message, Duration invisible) {
+        return changeInvisibleDuration(MessageHandle.of(message), invisible, "").thenApply(response -> {
             if (!response.getReceiptHandle().isEmpty()) {
                 message.receiptHandle(response.getReceiptHandle());
             }
@@ -235,7 +236,7 @@ final class ReceiveAndAckRpcs {
      * @param failure the reason for a push consumer's negative acknowledgement, formatted by
      *     {@link ConsumerFailureText}; may be empty
      */
-    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisible(
+    CompletableFuture<ChangeInvisibleDurationResponse> changeInvisibleDuration(
             MessageHandle message, Duration invisible, String failure) {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
                 .setGroup(RouteQueue.resource(signer.namespace(), group))

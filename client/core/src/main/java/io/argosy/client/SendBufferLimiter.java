@@ -30,7 +30,7 @@ final class SendBufferLimiter {
 
     SendBufferLimiter(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.full = new ArgosyException.BufferFull(text("is full"), false);
+        this.full = new ArgosyException.BufferFull(bufferFullMessage("is full"), false);
     }
 
     /**
@@ -89,7 +89,9 @@ final class SendBufferLimiter {
             while (!closed && !tryReserve(sizeBytes)) {
                 if (leftNanos <= 0) {
                     throw new ArgosyException.BufferFull(
-                            text("was full for " + TimeUnit.NANOSECONDS.toMillis(maxBlock.toNanos()) + " ms"), true);
+                            bufferFullMessage(
+                                    "was full for " + TimeUnit.NANOSECONDS.toMillis(maxBlock.toNanos()) + " ms"),
+                            true);
                 }
                 leftNanos = spaceAvailable.awaitNanos(leftNanos);
             }
@@ -135,7 +137,7 @@ final class SendBufferLimiter {
         return usedBytes.get();
     }
 
-    private String text(String since) {
+    private String bufferFullMessage(String since) {
         return "the send buffer of " + bytesMax + " bytes " + since
                 + ": the cluster accepts messages more slowly than they are sent, or cannot be reached; slow"
                 + " down, or raise bufferBytes or maxBlock";

@@ -76,8 +76,8 @@ public final class SendReceipt {
 
     /** Returns the handle for {@link Producer#recall}, or empty if the message is not delayed. */
     public Optional<String> recallHandle() {
-        if (ticket != null && ticket.dueMillis() != CompactBatch.HALF_MESSAGE) {
-            return Optional.of(RecallHandleCodec.text(
+        if (ticket != null && ticket.dueMillis() != CompactBatch.HALF_MESSAGE_DUE_TIME) {
+            return Optional.of(RecallHandleCodec.encode(
                     queue.group(), ticket.topicId(), ticket.dueMillis(), ticket.number(), messageId()));
         }
         return recallHandle.isEmpty() ? Optional.empty() : Optional.of(recallHandle);

@@ -71,7 +71,7 @@ public final class SimpleConsumer implements AutoCloseable {
                         builder.group,
                         () -> topics,
                         Optional.of(awaitDuration)));
-        client.register(this);
+        client.registerResource(this);
     }
 
     /**
@@ -120,7 +120,7 @@ public final class SimpleConsumer implements AutoCloseable {
          * Whether this receive operation is still asking each of the topic's broker groups for the first time. These
          * first requests do not long-poll, so that a broker group without messages does not delay the others.
          */
-        private volatile boolean firstPass;
+        private volatile boolean firstPassOverBrokerGroups;
 
         private final AtomicInteger roundRobin = new AtomicInteger();
 
@@ -137,7 +137,7 @@ public final class SimpleConsumer implements AutoCloseable {
                 result.completeExceptionally(new ArgosyException.Closed("the consumer is closed"));
                 return;
             }
-            locations()
+            receiveTargets()
                     .thenAccept(locations -> sendRequest(pickTarget(locations)))
                     .whenComplete((asked, failure) -> {
                         if (failure != null) {
@@ -152,9 +152,10 @@ public final class SimpleConsumer implements AutoCloseable {
             }
             TopicLocation location = turn.location;
             topic = location.topic();
-            spansBrokerGroups = turn.groups > 1;
-            firstPass = spansBrokerGroups && roundRobin.getAndIncrement() < turn.groups;
-            Duration left = Duration.ofNanos(firstPass ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
+            spansBrokerGroups = turn.brokerGroupCount > 1;
+            firstPassOverBrokerGroups = spansBrokerGroups && roundRobin.getAndIncrement() < turn.brokerGroupCount;
+            Duration left =
+                    Duration.ofNanos(firstPassOverBrokerGroups ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
             stream = rpcs.receive(
                     new ReceiveAndAckRpcs.ReceiveOptions(
                             location.topic(),
@@ -170,14 +171,14 @@ public final class SimpleConsumer implements AutoCloseable {
         @Override
         public void onResponse(List<ReceivedMessage> messages) {
             boolean hasTime = deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
-            boolean continues = messages.isEmpty() && spansBrokerGroups && (firstPass || hasTime);
-            if (!(continues && link.trySchedule(firstPass ? 0 : PAUSE_MILLIS, this::sendRequest))) {
+            boolean continues = messages.isEmpty() && spansBrokerGroups && (firstPassOverBrokerGroups || hasTime);
+            if (!(continues && link.trySchedule(firstPassOverBrokerGroups ? 0 : PAUSE_MILLIS, this::sendRequest))) {
                 result.complete(messages);
             }
         }
 
         @Override
-        public void failed(CallFailure failure) {
+        public void onFailure(CallFailure failure) {
             ArgosyException reason = ArgosyException.of(failure);
             if (StaleRouteRefresher.isStaleRoute(failure)) {
                 link.staleRoutes().refreshRepeatedly(topic);
@@ -241,19 +242,19 @@ public final class SimpleConsumer implements AutoCloseable {
     private static void requireAcknowledged(AckMessageResponse response) {
         for (AckMessageResultEntry entry : response.getEntriesList()) {
             if (entry.getStatus().getCode() != Code.OK) {
-                throw ArgosyException.of(StatusCodeClassifier.failure(
+                throw ArgosyException.of(StatusCodeClassifier.toCallFailure(
                         entry.getStatus(), "acknowledging message " + entry.getMessageId()));
             }
         }
         if (!StatusCodeClassifier.isSuccess(response.getStatus().getCode())) {
-            CallFailure failure = StatusCodeClassifier.failure(response.getStatus(), "acknowledging");
+            CallFailure failure = StatusCodeClassifier.toCallFailure(response.getStatus(), "acknowledging");
             throw ArgosyException.of(failure);
         }
     }
 
     /** Hides the message from other consumers for the given duration from now. Zero makes it visible immediately. */
     public void changeInvisible(ReceivedMessage message, Duration invisible) {
-        ArgosyClient.await(rpcs.changeInvisible(message, invisible));
+        ArgosyClient.await(rpcs.changeInvisibleDuration(message, invisible));
     }
 
     /** Closes the consumer. Messages that were received but not acknowledged are redelivered. */
@@ -262,12 +263,12 @@ public final class SimpleConsumer implements AutoCloseable {
         if (!closed) {
             closed = true;
             sessions.close();
-            client.closed(this);
+            client.unregisterResource(this);
         }
     }
 
     /** Returns every pair of subscribed topic and broker group, in a fixed order. The list is never empty. */
-    private CompletableFuture<List<ReceiveTarget>> locations() {
+    private CompletableFuture<List<ReceiveTarget>> receiveTargets() {
         List<CompletableFuture<TopicRoute>> routes = topics.keySet().stream()
                 .map(topic -> link.route(topic, link.settings().requestTimeout()))
                 .toList();
@@ -275,11 +276,11 @@ public final class SimpleConsumer implements AutoCloseable {
             List<ReceiveTarget> locations = new ArrayList<>();
             for (CompletableFuture<TopicRoute> future : routes) {
                 TopicRoute route = future.join();
-                for (String brokerGroup : route.groups()) {
+                for (String brokerGroup : route.brokerGroups()) {
                     sessions.ensureSession(brokerGroup);
                     locations.add(new ReceiveTarget(
                             new TopicLocation(route.topic(), brokerGroup),
-                            route.groups().size()));
+                            route.brokerGroups().size()));
                 }
             }
             if (locations.isEmpty()) {
@@ -302,7 +303,7 @@ public final class SimpleConsumer implements AutoCloseable {
     }
 
     /** A topic and broker group to receive from, with the number of broker groups that the topic spans. */
-    private record ReceiveTarget(TopicLocation location, int groups) {}
+    private record ReceiveTarget(TopicLocation location, int brokerGroupCount) {}
 
     /** Configures a {@link SimpleConsumer}. At least one topic is required. Not thread-safe. */
     public static final class Builder {
@@ -313,7 +314,7 @@ public final class SimpleConsumer implements AutoCloseable {
 
         Builder(ArgosyClient client, String group) {
             this.client = client;
-            this.group = ArgumentChecks.group(group);
+            this.group = ArgumentChecks.requireValidGroup(group);
         }
 
         /** Subscribes to all messages of a topic. Call this method once per topic. */
@@ -327,7 +328,7 @@ public final class SimpleConsumer implements AutoCloseable {
          * @throws ArgosyException.Refused if the topic name is invalid
          */
         public Builder subscribe(String topic, Filter filter) {
-            topics.put(ArgumentChecks.topic(topic), filter);
+            topics.put(ArgumentChecks.requireValidTopic(topic), filter);
             return this;
         }
 

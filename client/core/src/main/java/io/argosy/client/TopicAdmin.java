@@ -29,7 +29,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
     boolean create(CreateTopicRequest request) {
         String name = request.getName();
         AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
-        if (!describeEach(cluster.availableGroups(), name).isEmpty()) {
+        if (!describeInEachBrokerGroup(cluster.availableGroups(), name).isEmpty()) {
             return false;
         }
         if (request.getType() == TopicType.TOPIC_TYPE_FIFO) {
@@ -45,7 +45,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         awaitRoute(name, Map.of(chosen, response.getTopic().getQueueCount()));
         boolean created = AdminBrokerGroupTargets.isSuccess(response);
         if (created) {
-            requireReserveApplied(
+            requireReservedSpaceApplied(
                     request.getReserveBytes(),
                     chosen,
                     response.getTopic(),
@@ -54,8 +54,9 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         return created;
     }
 
-    private static void requireReserveApplied(long reserveBytes, String brokerGroup, TopicInfo result, String effect) {
-        TopicChangePlanner.ignoredReserveError(reserveBytes, brokerGroup, result)
+    private static void requireReservedSpaceApplied(
+            long reserveBytes, String brokerGroup, TopicInfo result, String effect) {
+        TopicChangePlanner.errorIfReservedSpaceIgnored(reserveBytes, brokerGroup, result)
                 .ifPresent(problem -> {
                     throw new ArgosyException.Refused(effect + problem, Code.UNSUPPORTED_VALUE);
                 });
@@ -68,7 +69,8 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
             cluster.requireAllAvailable("would not get the queues or the type of topic " + name);
         }
         SortedMap<String, TopicInfo> places = new TreeMap<>();
-        describeEach(cluster.availableGroups(), name).forEach((where, topic) -> places.put(where, topic.getTopic()));
+        describeInEachBrokerGroup(cluster.availableGroups(), name)
+                .forEach((where, topic) -> places.put(where, topic.getTopic()));
         if (places.isEmpty()) {
             cluster.requireAllAvailable("no other broker group has topic " + name);
             throw AdminBrokerGroupTargets.topicNotFound(name);
@@ -77,13 +79,13 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         whole.problem().ifPresent(problem -> {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
-        TopicChangePlanner.reserveCheckRequest(change)
+        TopicChangePlanner.reservedSpaceCheckRequest(change)
                 .ifPresent(check -> targets.requestEach(
                                 places.keySet(),
                                 AdminGrpc.getAlterTopicMethod(),
                                 any -> check,
                                 "altering topic " + name)
-                        .forEach((where, response) -> requireReserveApplied(
+                        .forEach((where, response) -> requireReservedSpaceApplied(
                                 check.getReserveBytes(), where, response.getTopic(), "nothing was changed: ")));
         Map<String, AlterTopicRequest> requests =
                 whole.requests(targets.calls().now().toEpochMilli());
@@ -124,16 +126,16 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         DeleteTopicRequest request =
                 DeleteTopicRequest.newBuilder().setName(name).build();
         // Query all broker groups first, so that nothing is deleted if one of them is unreachable.
-        Map<String, DescribeTopicResponse> places = describeEach(targets.brokerGroups(), name);
+        Map<String, DescribeTopicResponse> places = describeInEachBrokerGroup(targets.brokerGroups(), name);
         targets.requestEach(
                 places.keySet(), AdminGrpc.getDeleteTopicMethod(), any -> request, "deleting topic " + name);
         return !places.isEmpty();
     }
 
     Optional<TopicDescription> describe(String name) {
-        return describeEach(targets.brokerGroups(), name).entrySet().stream()
+        return describeInEachBrokerGroup(targets.brokerGroups(), name).entrySet().stream()
                 .map(place -> TopicDescription.of(
-                        place.getKey(), place.getValue().getTopic(), BrokerGroupAdmin.messages(place.getValue())))
+                        place.getKey(), place.getValue().getTopic(), BrokerGroupAdmin.messageCount(place.getValue())))
                 .reduce(TopicDescription::merge);
     }
 
@@ -141,7 +143,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
      * Asks the given broker groups to describe a topic, and returns the responses by broker group name. Broker groups
      * that do not host the topic are left out.
      */
-    Map<String, DescribeTopicResponse> describeEach(List<String> brokerGroups, String name) {
+    Map<String, DescribeTopicResponse> describeInEachBrokerGroup(List<String> brokerGroups, String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();
         return targets.requestEach(

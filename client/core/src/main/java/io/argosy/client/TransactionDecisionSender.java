@@ -41,17 +41,17 @@ import java.util.function.Consumer;
  */
 final class TransactionDecisionSender {
 
-    private static final int REQUESTS_MAX = 4;
-    private static final int DECISIONS_MAX = 1024;
+    private static final int REQUESTS_IN_FLIGHT_MAX = 4;
+    private static final int DECISIONS_PER_REQUEST_MAX = 1024;
 
     /**
      * The maximum number of commits and rollbacks in one request, for transactional messages that were sent in batches.
      * Brokers accept no more. The limit is high so that one request can commit a whole batch, and the broker need not
      * split the batch.
      */
-    private static final int TICKETS_MAX = 10_000;
+    private static final int BATCHED_MESSAGE_DECISIONS_MAX = 10_000;
 
-    private static final long UNBATCHED_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long UNBATCHED_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * A commit or rollback that waits to be sent. It needs no timer for its deadline while it waits, because it waits
@@ -125,7 +125,7 @@ final class TransactionDecisionSender {
                     new PendingDecision<>(asked, topic, link.nanoTime() + timeout.toNanos(), new CompletableFuture<>());
             synchronized (this) {
                 pendingDecisions.add(end);
-                if (requestsInFlight == REQUESTS_MAX) {
+                if (requestsInFlight == REQUESTS_IN_FLIGHT_MAX) {
                     return end.result;
                 }
                 requestsInFlight++;
@@ -185,7 +185,7 @@ final class TransactionDecisionSender {
 
         @Override
         int decisionsMax(long nowNanos) {
-            return TICKETS_MAX;
+            return BATCHED_MESSAGE_DECISIONS_MAX;
         }
 
         @Override
@@ -194,7 +194,7 @@ final class TransactionDecisionSender {
         }
 
         private void send(List<PendingDecision<Decision>> ends, Runnable next) {
-            var unused = call(request(ends), ends).whenComplete((response, failure) -> {
+            var unused = call(buildRequest(ends), ends).whenComplete((response, failure) -> {
                 next.run();
                 if (failure != null) {
                     ends.forEach(end -> end.result.completeExceptionally(failure));
@@ -206,7 +206,7 @@ final class TransactionDecisionSender {
             });
         }
 
-        private EndTransactionsRequest request(List<PendingDecision<Decision>> ends) {
+        private EndTransactionsRequest buildRequest(List<PendingDecision<Decision>> ends) {
             EndTransactionsRequest.Builder request =
                     EndTransactionsRequest.newBuilder().setBrokerGroup(brokerGroup);
             int begin = 0;
@@ -240,7 +240,7 @@ final class TransactionDecisionSender {
          * Until this time, each commit or rollback is sent in its own request. The time is set when a broker turns out
          * not to support the RPC that ends several transactions at once.
          */
-        private long singlyUntilNanos;
+        private long unbatchedUntilNanos;
 
         private boolean unbatched;
 
@@ -250,8 +250,8 @@ final class TransactionDecisionSender {
 
         @Override
         int decisionsMax(long nowNanos) {
-            unbatched &= singlyUntilNanos - nowNanos > 0;
-            return unbatched ? 1 : DECISIONS_MAX;
+            unbatched &= unbatchedUntilNanos - nowNanos > 0;
+            return unbatched ? 1 : DECISIONS_PER_REQUEST_MAX;
         }
 
         @Override
@@ -290,7 +290,7 @@ final class TransactionDecisionSender {
                 if (unknown) {
                     synchronized (this) {
                         unbatched = true;
-                        singlyUntilNanos = link.nanoTime() + UNBATCHED_NANOS;
+                        unbatchedUntilNanos = link.nanoTime() + UNBATCHED_FALLBACK_NANOS;
                     }
                 }
                 next.run();
@@ -335,7 +335,7 @@ final class TransactionDecisionSender {
             } else {
                 end.result.completeExceptionally(
                         i < results.size()
-                                ? StatusCodeClassifier.failure(results.get(i), end.description())
+                                ? StatusCodeClassifier.toCallFailure(results.get(i), end.description())
                                 : new CallFailure(Kind.UNKNOWN_OUTCOME, 0, end.description() + " got no response"));
             }
         }

@@ -22,8 +22,8 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws Exception {
-        connect(1);
-        cluster.topic("t", 1);
+        startClusterAndClient(1);
+        cluster.createTopic("t", 1);
     }
 
     private Timer sendTimer(String topic, String outcome) {
@@ -39,21 +39,21 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     @Test
     void everySendMethodIsCountedOnceAndTaggedWithItsOutcome() {
         cluster.onSend((replica, request) -> firstBody(request).equals("bad")
-                ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG))
+                ? Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_MESSAGE_TAG))
                 : Optional.empty());
         Producer producer = client.producer().build();
         ArgosyMetrics metrics = new ArgosyMetrics(client);
         metrics.bindTo(registry);
         metrics.bindTo(registry);
 
-        producer.send(text("t", "a"));
-        producer.sendOneWay(text("t", "b"));
+        producer.send(textMessage("t", "a"));
+        producer.sendOneWay(textMessage("t", "b"));
         producer.flush();
-        producer.sendInTransaction(text("t", "c")).commit();
-        assertThatThrownBy(() -> producer.send(text("t", "bad"))).isInstanceOf(ArgosyException.Refused.class);
-        assertThatThrownBy(() -> producer.sendOneWay(text("t", ""))).isInstanceOf(ArgosyException.Refused.class);
+        producer.sendInTransaction(textMessage("t", "c")).commit();
+        assertThatThrownBy(() -> producer.send(textMessage("t", "bad"))).isInstanceOf(ArgosyException.Refused.class);
+        assertThatThrownBy(() -> producer.sendOneWay(textMessage("t", ""))).isInstanceOf(ArgosyException.Refused.class);
         producer.close();
-        assertThatThrownBy(() -> producer.send(text("t", "late"))).isInstanceOf(ArgosyException.Closed.class);
+        assertThatThrownBy(() -> producer.send(textMessage("t", "late"))).isInstanceOf(ArgosyException.Closed.class);
 
         assertThat(sendTimer("t", "stored").count()).isEqualTo(3);
         assertThat(sendTimer("t", "stored").totalTime(TimeUnit.NANOSECONDS)).isPositive();
@@ -65,10 +65,10 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     void producerMessagesCountAsBufferedUntilTheyAreStored() {
         new ArgosyMetrics(client).bindTo(registry);
         Producer producer = client.producer().build();
-        producer.send(text("t", "first"));
+        producer.send(textMessage("t", "first"));
         cluster.pause();
 
-        CompletableFuture<SendReceipt> held = producer.sendAsync(text("t", "x".repeat(1000)));
+        CompletableFuture<SendReceipt> held = producer.sendAsync(textMessage("t", "x".repeat(1000)));
 
         assertThat(gauge("argosy.client.buffered")).isGreaterThanOrEqualTo(1000);
         cluster.leader(1);
@@ -111,7 +111,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
         Producer producer = client.producer().build();
 
         for (int i = 0; i < ArgosyMetrics.TIMERS_MAX + 5; i++) {
-            assertThat(producer.sendAsync(text("t" + i, ""))).isCompletedExceptionally();
+            assertThat(producer.sendAsync(textMessage("t" + i, ""))).isCompletedExceptionally();
         }
 
         assertThat(registry.find("argosy.client.sends").timers()).hasSize(ArgosyMetrics.TIMERS_MAX + 1);
@@ -122,12 +122,13 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     void closeRemovesAllMetersAndSendWrappers() {
         ArgosyMetrics metrics = new ArgosyMetrics(client);
         metrics.bindTo(registry);
-        client.producer().build().send(text("t", "a"));
+        client.producer().build().send(textMessage("t", "a"));
 
         metrics.close();
 
         assertThat(registry.getMeters()).isEmpty();
         SendListener listener = new SendFuture();
-        assertThat(client.observers().observeSend(text("t", "b"), listener)).isSameAs(listener);
+        assertThat(client.observers().observeSend(textMessage("t", "b"), listener))
+                .isSameAs(listener);
     }
 }

@@ -29,7 +29,7 @@ final class AssignedQueuesTest extends SimulationFixture {
 
     private static final Status OK = Status.newBuilder().setCode(Code.OK).build();
 
-    private final SimulatedGroup group = cluster.group("g1", 1);
+    private final SimulatedGroup group = cluster.createBrokerGroup("g1", 1);
     private final SimulatedHost server = group.hosts().get(0);
     private final List<String> events = new ArrayList<>();
     private final Map<Integer, Long> committedOffsets = new HashMap<>();
@@ -38,7 +38,7 @@ final class AssignedQueuesTest extends SimulationFixture {
     private ShareQueuesRequest lastRequest = ShareQueuesRequest.getDefaultInstance();
 
     private ArgosyClient client() {
-        cluster.topic("t", 4);
+        cluster.createTopic("t", 4);
         return newClient("g1-1");
     }
 

@@ -18,21 +18,21 @@ final class ClientFaultRecoveryTest {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
 
     /** A call that waits for messages gives up after this, if no other replica leads. */
-    private static final Duration LONG_POLLING = Duration.ofSeconds(23);
+    private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(23);
 
     @Test
     void clientsRecoverAfterFaultsEnd() {
-        SimulatedClients.forEachSeed(LongRun.ENABLED ? 25 : 10, ClientFaultRecoveryTest::run);
+        SimulatedClients.forEachSeed(LongRun.ENABLED ? 25 : 10, ClientFaultRecoveryTest::runSimulation);
     }
 
-    static void run(int seed) {
+    static void runSimulation(int seed) {
         FaultInjectedClient client = new FaultInjectedClient(seed);
         client.time.advance(Duration.ofSeconds(1));
 
         client.injectFaults();
 
         long over = client.time.nanoTime();
-        assertThat(client.time.awaitWithin(RECOVERY_TIMEOUT, () -> client.everyQueueTookOneSince(over)))
+        assertThat(client.time.awaitWithin(RECOVERY_TIMEOUT, () -> client.everyQueueStoredMessageSince(over)))
                 .as("every queue sends again")
                 .isTrue();
         client.time.advance(Duration.ofSeconds(1));
@@ -46,18 +46,18 @@ final class ClientFaultRecoveryTest {
     }
 
     private static void assertOutcomesMatchLog(FaultInjectedClient client) {
-        for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
+        for (int queue = 0; queue < FaultInjectedClient.QUEUE_COUNT; queue++) {
             List<Stored> stored = client.storedMessages(queue);
             List<String> bodies = stored.stream().map(Stored::body).toList();
             Set<String> kept = new HashSet<>(bodies);
             assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
             int number = queue;
-            List<String> order = client.sent.stream()
+            List<String> order = client.sendRecords.stream()
                     .filter(message -> message.orderingKey == number && kept.contains(message.body))
                     .map(message -> message.body)
                     .toList();
             assertSameMessages("the order of queue " + queue, bodies, order);
-            for (SendRecord message : client.sent) {
+            for (SendRecord message : client.sendRecords) {
                 if (message.orderingKey == queue) {
                     assertOutcomeMatchesLog(message, stored, kept);
                 }
@@ -80,13 +80,14 @@ final class ClientFaultRecoveryTest {
 
     private static void requireEverythingConsumed(FaultInjectedClient client) {
         Set<String> all = new HashSet<>();
-        for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
+        for (int queue = 0; queue < FaultInjectedClient.QUEUE_COUNT; queue++) {
             client.storedMessages(queue).forEach(message -> all.add(message.body()));
         }
-        client.time.awaitWithin(RECOVERY_TIMEOUT.plus(LONG_POLLING), () -> client.allConsumersReceived(all.size()));
+        client.time.awaitWithin(
+                RECOVERY_TIMEOUT.plus(LONG_POLL_TIMEOUT), () -> client.allConsumersReceived(all.size()));
         assertContainsAll("push consumer", client.pushedBodies, all);
         assertContainsAll("simple consumer", client.receivedBodies, all);
-        for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
+        for (int queue = 0; queue < FaultInjectedClient.QUEUE_COUNT; queue++) {
             List<String> bodies =
                     client.storedMessages(queue).stream().map(Stored::body).toList();
             assertSameMessages("pull consumer", client.pulledBodies.get(queue), bodies);

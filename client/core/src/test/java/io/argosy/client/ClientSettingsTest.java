@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An empty or malformed setting selects the default or is rejected at once. It never looks like a network failure. */
 final class ClientSettingsTest {
 
-    private static final Path EMPTY = Path.of("");
+    private static final Path EMPTY_PATH = Path.of("");
 
     @AutoClose
     private final FakeCluster cluster = new FakeCluster(1);
@@ -29,8 +29,8 @@ final class ClientSettingsTest {
     void blankSettingsCountAsUnsetButKeepTlsEnabled() {
         try (ArgosyClient client = builder.namespace(" ")
                 .accessKey("", "")
-                .trustedCertificates(EMPTY)
-                .certificate(EMPTY, EMPTY)
+                .trustedCertificates(EMPTY_PATH)
+                .certificate(EMPTY_PATH, EMPTY_PATH)
                 .build()) {
             ClientSettings settings = client.link().settings();
 
@@ -50,7 +50,7 @@ final class ClientSettingsTest {
     void incompleteSettingPairsAndValuesWithLineBreaksAreRejected() {
         assertRejected(() -> builder.accessKey("shop", ""), "the secret key is empty");
         assertRejected(() -> builder.accessKey("", "secret"), "the access key is empty");
-        assertRejected(() -> builder.certificate(Path.of("shop.pem"), EMPTY), "the key path is empty");
+        assertRejected(() -> builder.certificate(Path.of("shop.pem"), EMPTY_PATH), "the key path is empty");
         assertRejected(() -> builder.accessKey("shop\n", "secret"), "line break");
         assertRejected(() -> builder.namespace("shop\n"), "line break");
     }
@@ -69,7 +69,7 @@ final class ClientSettingsTest {
 
     @Test
     void routeLookupSucceedsWithZeroMaxBlock() {
-        cluster.topic("t", 1);
+        cluster.createTopic("t", 1);
         try (ArgosyClient client = builder.build()) {
             Producer producer = client.producer().buffer(1 << 20, Duration.ZERO).build();
 

@@ -34,8 +34,8 @@ final class ConsumersTest extends FakeClusterFixture {
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        cluster = new FakeCluster(replicasFor(test));
-        cluster.topic("t", 1);
+        cluster = new FakeCluster(replicaCountFor(test));
+        cluster.createTopic("t", 1);
         client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
     }
 
@@ -93,7 +93,7 @@ final class ConsumersTest extends FakeClusterFixture {
     }
 
     @Test
-    void receivingNothingReturnsAnEmptyListInTime() {
+    void receiveFromAnEmptyTopicReturnsAnEmptyList() {
         try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(200))) {
             assertThat(consumer.receive(1, INVISIBLE_DURATION)).isEmpty();
         }
@@ -112,7 +112,7 @@ final class ConsumersTest extends FakeClusterFixture {
     }
 
     @Test
-    void staleHandleIsRejectedWithItsCode() {
+    void staleReceiptHandleIsRejectedWithItsErrorCode() {
         cluster.publish("t", "a");
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
             ReceivedMessage message = consumer.receive(1, INVISIBLE_DURATION).get(0);
@@ -157,7 +157,7 @@ final class ConsumersTest extends FakeClusterFixture {
 
     @Test
     void pushConsumerAcksSuccessesAndNacksFailures() {
-        cluster.settings(Settings.newBuilder()
+        cluster.setSettingsResponse(Settings.newBuilder()
                 .setBackoffPolicy(RetryPolicy.newBuilder()
                         .setMaxAttempts(3)
                         .setCustomizedBackoff(CustomizedBackoff.newBuilder()
@@ -372,7 +372,7 @@ final class ConsumersTest extends FakeClusterFixture {
             next.assignTopic("t");
             assertThat(next.poll(TIMEOUT).get(0).queueOffset()).isEqualTo(1000);
         }
-        assertThat(cluster.committed("g", "t", 0)).isEqualTo(1000);
+        assertThat(cluster.committedOffset("g", "t", 0)).isEqualTo(1000);
     }
 
     @Test
@@ -392,7 +392,7 @@ final class ConsumersTest extends FakeClusterFixture {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void clusterIsDescribed() {
+    void describeClusterReturnsTheBrokerGroupAndItsLeader() {
         ClusterDescription description = client.describeCluster();
 
         assertThat(description.groups()).singleElement().satisfies(group -> {

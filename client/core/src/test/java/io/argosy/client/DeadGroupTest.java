@@ -43,10 +43,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A topic in two broker groups, one of which dies or leaves. */
 final class DeadGroupTest extends SimulationFixture {
 
-    private final SimulatedGroup firstGroup = cluster.group("g1", 1);
-    private final SimulatedGroup secondGroup = cluster.group("g2", 1);
+    private final SimulatedGroup firstGroup = cluster.createBrokerGroup("g1", 1);
+    private final SimulatedGroup secondGroup = cluster.createBrokerGroup("g2", 1);
 
-    private static List<String> groups(List<CompletableFuture<SendReceipt>> sends) {
+    private static List<String> brokerGroupsOf(List<CompletableFuture<SendReceipt>> sends) {
         return sends.stream()
                 .map(send -> send.join().queue().group())
                 .distinct()
@@ -57,28 +57,28 @@ final class DeadGroupTest extends SimulationFixture {
     private Producer producer;
 
     @BeforeEach
-    void connect() {
+    void connectProducer() {
         client = connect("g1-1;g2-1", 4);
         producer = client.producer().buffer(1 << 20, Duration.ZERO).build();
     }
 
     @Test
     void messagesWithoutAFixedQueueFailOverUntilTheBrokerGroupRecovers() {
-        assertThat(groups(send())).containsExactlyInAnyOrder("g1", "g2");
+        assertThat(brokerGroupsOf(sendMessagesAndAwait())).containsExactlyInAnyOrder("g1", "g2");
 
         firstGroup.hosts().get(0).kill();
         time.advance(Duration.ofSeconds(1));
-        assertThat(groups(send())).containsExactly("g2");
+        assertThat(brokerGroupsOf(sendMessagesAndAwait())).containsExactly("g2");
 
         firstGroup.hosts().get(0).start();
         time.advance(Duration.ofSeconds(3));
-        assertThat(groups(send())).containsExactlyInAnyOrder("g1", "g2");
-        assertThat(secondGroup.log().queue("t", 0)).isNotEmpty();
+        assertThat(brokerGroupsOf(sendMessagesAndAwait())).containsExactlyInAnyOrder("g1", "g2");
+        assertThat(secondGroup.log().queueMessages("t", 0)).isNotEmpty();
     }
 
     @Test
     void inFlightMessagesFailOverToAnotherBrokerGroupAfterTwoSecondsWithTheSameIds() {
-        send();
+        sendMessagesAndAwait();
         List<String> seenByFirst = new ArrayList<>();
         failingHost().serve(ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> request -> {
             for (var range : request.batches()) {
@@ -93,54 +93,55 @@ final class DeadGroupTest extends SimulationFixture {
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         failingHost().kill();
 
-        assertThat(time.awaitWithin(Duration.ofSeconds(1), () -> isDone(sends))).isFalse();
-        assertWithin(Duration.ofMillis(1_500), () -> isDone(sends));
-        assertThat(groups(sends)).containsExactly("g2");
-        assertThat(ids(sends)).doesNotHaveDuplicates().containsAll(seenByFirst);
+        assertThat(time.awaitWithin(Duration.ofSeconds(1), () -> areAllDone(sends)))
+                .isFalse();
+        assertWithin(Duration.ofMillis(1_500), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).containsExactly("g2");
+        assertThat(messageIdsOf(sends)).doesNotHaveDuplicates().containsAll(seenByFirst);
         assertThat(seenByFirst).isNotEmpty();
-        assertThat(storedMessages(secondGroup)).containsAll(ids(sends)).doesNotHaveDuplicates();
+        assertThat(storedMessages(secondGroup)).containsAll(messageIdsOf(sends)).doesNotHaveDuplicates();
     }
 
     @Test
-    void groupPowerLossFailsNoSend() {
-        send();
+    void noSendFailsWhenABrokerGroupLosesPower() {
+        sendMessagesAndAwait();
         failingHost().freeze();
 
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         sends.addAll(startSends(DeadGroupTest::delayedMessage));
 
-        assertWithin(Duration.ofSeconds(15), () -> isDone(sends));
-        assertThat(groups(sends)).containsExactly("g2");
+        assertWithin(Duration.ofSeconds(15), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).containsExactly("g2");
     }
 
     @Test
     void slowBrokerGroupCausesNoFailover() {
-        send();
+        sendMessagesAndAwait();
         failingHost().freeze();
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         time.advance(Duration.ofSeconds(7));
         failingHost().thaw();
 
-        assertWithin(Duration.ofSeconds(5), () -> isDone(sends));
-        assertThat(groups(sends)).contains("g1");
+        assertWithin(Duration.ofSeconds(5), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).contains("g1");
         assertThat(storedMessages(firstGroup)).doesNotContainAnyElementsOf(storedMessages(secondGroup));
     }
 
     @Test
     void outageShorterThanTwoSecondsCausesNoFailover() {
-        send();
+        sendMessagesAndAwait();
         failingHost().freeze();
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         failingHost().kill();
         failingHost().start();
 
-        assertWithin(Duration.ofSeconds(5), () -> isDone(sends));
-        assertThat(groups(sends)).containsExactlyInAnyOrder("g1", "g2");
+        assertWithin(Duration.ofSeconds(5), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).containsExactlyInAnyOrder("g1", "g2");
     }
 
     @Test
     void delayedMessagesFailOverButMessagesWithAFixedQueueWait() {
-        send();
+        sendMessagesAndAwait();
         failingHost().freeze();
         var batched = producer.sendAsync(normalMessage(0).queueIndex(0).build());
         var single = producer.sendAsync(delayedMessage(0).queueIndex(0).build());
@@ -148,8 +149,8 @@ final class DeadGroupTest extends SimulationFixture {
         sends.addAll(startSends(DeadGroupTest::normalMessage));
         failingHost().kill();
 
-        assertWithin(Duration.ofSeconds(3), () -> isDone(sends));
-        assertThat(groups(sends)).containsExactly("g2");
+        assertWithin(Duration.ofSeconds(3), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).containsExactly("g2");
         assertThat(secondGroup.sendLog().storedMessages()).hasSize(40);
         assertThat(List.of(batched, single)).noneMatch(CompletableFuture::isDone);
 
@@ -159,17 +160,17 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void temporarilyReadOnlyQueuesStoreLaterSends() {
-        List<CompletableFuture<SendReceipt>> sends = send();
+    void readOnlyQueuesAreUsedAgainOnceTheyBecomeWritable() {
+        List<CompletableFuture<SendReceipt>> sends = sendMessagesAndAwait();
         cluster.setDraining(firstGroup);
         time.advance(Duration.ofSeconds(31));
-        assertThat(groups(send())).containsExactly("g2");
+        assertThat(brokerGroupsOf(sendMessagesAndAwait())).containsExactly("g2");
         cluster.setDraining();
         time.advance(Duration.ofSeconds(31));
 
-        sends.addAll(send());
+        sends.addAll(sendMessagesAndAwait());
 
-        assertThat(ids(sends.stream()
+        assertThat(messageIdsOf(sends.stream()
                         .filter(send -> send.join().queue().group().equals("g1"))
                         .toList()))
                 .containsExactlyInAnyOrderElementsOf(storedMessages(firstGroup));
@@ -310,28 +311,28 @@ final class DeadGroupTest extends SimulationFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void groupLosingItsMajorityFailsNoSend(boolean powerCut) {
-        SimulatedGroup third = cluster.group("g3", 3);
+    void noSendFailsWhenABrokerGroupLosesItsMajority(boolean powerCut) {
+        SimulatedGroup third = cluster.createBrokerGroup("g3", 3);
         time.advance(Duration.ofSeconds(31));
-        assertThat(groups(send())).contains("g3");
+        assertThat(brokerGroupsOf(sendMessagesAndAwait())).contains("g3");
 
         third.hosts().subList(0, 2).forEach(powerCut ? SimulatedHost::freeze : SimulatedHost::kill);
-        third.elect();
+        third.electLeader();
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         sends.addAll(startSends(DeadGroupTest::delayedMessage));
 
-        assertWithin(Duration.ofSeconds(powerCut ? 25 : 6), () -> isDone(sends));
-        assertThat(groups(sends)).doesNotContain("g3");
+        assertWithin(Duration.ofSeconds(powerCut ? 25 : 6), () -> areAllDone(sends));
+        assertThat(brokerGroupsOf(sends)).doesNotContain("g3");
 
         third.hosts().subList(0, 2).forEach(powerCut ? SimulatedHost::thaw : SimulatedHost::start);
-        third.elect();
+        third.electLeader();
         time.advance(Duration.ofSeconds(6));
-        assertThat(groups(send())).contains("g3");
+        assertThat(brokerGroupsOf(sendMessagesAndAwait())).contains("g3");
     }
 
     @Test
     void slowElectionDoesNotMarkTheBrokerGroupAsDown() {
-        SimulatedGroup third = cluster.group("g3", 3);
+        SimulatedGroup third = cluster.createBrokerGroup("g3", 3);
         time.advance(Duration.ofSeconds(31));
 
         third.hosts().get(0).kill();
@@ -377,17 +378,17 @@ final class DeadGroupTest extends SimulationFixture {
         return normalMessage(number).deliverAfter(Duration.ofHours(1));
     }
 
-    private static boolean isDone(List<CompletableFuture<SendReceipt>> sends) {
+    private static boolean areAllDone(List<CompletableFuture<SendReceipt>> sends) {
         return sends.stream().allMatch(CompletableFuture::isDone);
     }
 
-    private static List<String> ids(List<CompletableFuture<SendReceipt>> sends) {
+    private static List<String> messageIdsOf(List<CompletableFuture<SendReceipt>> sends) {
         return sends.stream().map(send -> send.join().messageId()).toList();
     }
 
     private static List<String> storedMessages(SimulatedGroup group) {
         return IntStream.range(0, 4)
-                .mapToObj(queue -> group.log().queue("t", queue))
+                .mapToObj(queue -> group.log().queueMessages("t", queue))
                 .flatMap(List::stream)
                 .map(StoredLog.Stored::messageId)
                 .toList();
@@ -403,9 +404,9 @@ final class DeadGroupTest extends SimulationFixture {
         return sends;
     }
 
-    private List<CompletableFuture<SendReceipt>> send() {
+    private List<CompletableFuture<SendReceipt>> sendMessagesAndAwait() {
         List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
-        assertWithin(Duration.ofSeconds(5), () -> isDone(sends));
+        assertWithin(Duration.ofSeconds(5), () -> areAllDone(sends));
         return sends;
     }
 }

@@ -21,7 +21,7 @@ final class DeliveryTimeoutTest extends SimulationFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void inFlightMessageHasAnUnknownOutcomeAndAQueuedMessageIsNotSent(boolean ordered) {
-        SimulatedHost replica = cluster.group("g1", 1).hosts().get(0);
+        SimulatedHost replica = cluster.createBrokerGroup("g1", 1).hosts().get(0);
         Producer producer = connect("g1-1", 1)
                 .producer()
                 .buffer(1 << 20, Duration.ZERO)
@@ -46,7 +46,7 @@ final class DeliveryTimeoutTest extends SimulationFixture {
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "true, true"})
     void rejectedRetryKeepsTheOutcomeUnknown(boolean ordered, boolean compact) {
-        SimulatedGroup group = cluster.group("g1", 1);
+        SimulatedGroup group = cluster.createBrokerGroup("g1", 1);
         if (compact) {
             group.enableBatchVersion2();
             group.sendLog().setFifoQueueCount(1);

@@ -120,7 +120,7 @@ final class FakeCluster implements AutoCloseable {
 
     /** A received batch, converted to the equivalent send request. */
     record Arrival(int replica, String clientId, SendMessageRequest request) {
-        List<String> ids() {
+        List<String> messageIds() {
             return request.getMessagesList().stream()
                     .map(message -> message.getSystemProperties().getMessageId())
                     .toList();
@@ -129,7 +129,7 @@ final class FakeCluster implements AutoCloseable {
 
     final List<Arrival> arrivals = new CopyOnWriteArrayList<>();
     /** Batches of each request on a produce stream. */
-    final List<Integer> requestBatches = new CopyOnWriteArrayList<>();
+    final List<Integer> batchCountsPerRequest = new CopyOnWriteArrayList<>();
 
     final ConcurrentLinkedQueue<TelemetryCommand> telemetry = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<String> terminatedClients = new ConcurrentLinkedQueue<>();
@@ -146,7 +146,7 @@ final class FakeCluster implements AutoCloseable {
     final ConcurrentLinkedQueue<EndTransactionRequest> endRequests = new ConcurrentLinkedQueue<>();
 
     /** Open telemetry streams. */
-    final List<StreamObserver<TelemetryCommand>> sessions = new CopyOnWriteArrayList<>();
+    final List<StreamObserver<TelemetryCommand>> telemetryStreams = new CopyOnWriteArrayList<>();
 
     /** Half messages and delayed messages, by ID. */
     private final Map<String, Message> pendingMessages = new ConcurrentHashMap<>();
@@ -157,11 +157,11 @@ final class FakeCluster implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Server> servers = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
-    private final Map<String, Integer> topics = new HashMap<>();
+    private final Map<String, Integer> queueCountsByTopic = new HashMap<>();
     /** Stored messages by topic and queue. */
-    private final Map<String, List<Message>> queues = new LinkedHashMap<>();
+    private final Map<String, List<Message>> messagesByQueue = new LinkedHashMap<>();
 
-    private final Map<String, Long> offsetOfId = new HashMap<>();
+    private final Map<String, Long> offsetsByMessageId = new HashMap<>();
     private final Map<String, Long> committedOffsets = new HashMap<>();
     /** Messages that a receive can have, by topic. */
     private final Map<String, List<Message>> visibleMessages = new HashMap<>();
@@ -175,19 +175,19 @@ final class FakeCluster implements AutoCloseable {
     volatile boolean legacyServer;
 
     /** The number of transactions in each batched end request. */
-    final List<Integer> requestsOfEnds = new CopyOnWriteArrayList<>();
+    final List<Integer> transactionCountsPerEndRequest = new CopyOnWriteArrayList<>();
 
     /** What to answer to a fetch instead of what is stored, by replica. */
-    volatile BiFunction<Integer, FetchResponse, FetchResponse> fetchScript = (replica, response) -> response;
+    volatile BiFunction<Integer, FetchResponse, FetchResponse> fetchResponseOverride = (replica, response) -> response;
 
     private final Map<Integer, Messaging> servicesByReplica = new ConcurrentHashMap<>();
-    private volatile ByteString uuid = DescribeClusterService.bytes(new UUID(1, 1));
-    private volatile ByteString describedUuid = uuid;
+    private volatile ByteString brokerGroupUuid = DescribeClusterService.uuidToBytes(new UUID(1, 1));
+    private volatile ByteString advertisedGroupUuid = brokerGroupUuid;
     private int leader = 1;
     private long term = 1;
     private boolean paused;
-    private int handleCounter;
-    private volatile BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> sendScript =
+    private int receiptHandleCounter;
+    private volatile BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> sendResponseOverride =
             (replica, request) -> Optional.empty();
     private Settings.@Nullable Builder settingsResponse;
 
@@ -206,16 +206,16 @@ final class FakeCluster implements AutoCloseable {
                 .executor(threads)
                 .maxInboundMessageSize(64 << 20)
                 .addService(messaging)
-                .addService(bulkService(id, messaging))
+                .addService(produceFetchService(id, messaging))
                 .addService(new Cluster())
                 .addService(new Calls())
                 .intercept(new ClientIds())
-                .intercept(new GroupUuidInterceptor(name -> Optional.of(uuid)))
+                .intercept(new GroupUuidInterceptor(name -> Optional.of(brokerGroupUuid)))
                 .build()
                 .start();
     }
 
-    private ServerServiceDefinition bulkService(int id, Messaging messaging) {
+    private ServerServiceDefinition produceFetchService(int id, Messaging messaging) {
         var fetch = new FakeFetchService(id, this, threads)
                 .bindService()
                 .getMethod(BulkGrpc.getFetchMethod().getFullMethodName());
@@ -253,23 +253,23 @@ final class FakeCluster implements AutoCloseable {
         return String.join(";", ports.stream().map(port -> "127.0.0.1:" + port).toList());
     }
 
-    synchronized void topic(String name, int queueCount) {
-        topics.put(name, queueCount);
+    synchronized void createTopic(String name, int queueCount) {
+        queueCountsByTopic.put(name, queueCount);
     }
 
     /**
      * Replaces the broker group by one with the same addresses and messages, but a new UUID. Leader lookups return the
-     * old UUID until {@link #describeNewUuid}, as if they were slower than the client's other requests.
+     * old UUID until {@link #advertiseNewGroupUuid}, as if they were slower than the client's other requests.
      */
-    void restore() {
+    void simulateRestoreWithNewUuid() {
         IntStream.rangeClosed(1, ports.size()).forEach(this::kill);
-        uuid = DescribeClusterService.bytes(new UUID(2, 2));
+        brokerGroupUuid = DescribeClusterService.uuidToBytes(new UUID(2, 2));
         IntStream.rangeClosed(1, ports.size()).forEach(this::restart);
         leader(1);
     }
 
-    void describeNewUuid() {
-        describedUuid = uuid;
+    void advertiseNewGroupUuid() {
+        advertisedGroupUuid = brokerGroupUuid;
     }
 
     synchronized void leader(int id) {
@@ -307,11 +307,11 @@ final class FakeCluster implements AutoCloseable {
 
     /** Scripts the responses to sends. If the script returns empty, the messages are stored. */
     void onSend(BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> script) {
-        sendScript = script;
+        sendResponseOverride = script;
     }
 
     /** Stores matching sends only after the latch has opened. */
-    void holdSends(CountDownLatch latch, Predicate<SendMessageRequest> matches) {
+    void blockMatchingSends(CountDownLatch latch, Predicate<SendMessageRequest> matches) {
         onSend((replica, request) -> {
             if (matches.test(request)) {
                 Background.await(latch);
@@ -320,23 +320,23 @@ final class FakeCluster implements AutoCloseable {
         });
     }
 
-    synchronized void settings(Settings.Builder response) {
+    synchronized void setSettingsResponse(Settings.Builder response) {
         settingsResponse = response;
     }
 
     synchronized List<Message> storedMessages(String topic, int queue) {
-        return List.copyOf(queues.getOrDefault(topic + "/" + queue, List.of()));
+        return List.copyOf(messagesByQueue.getOrDefault(topic + "/" + queue, List.of()));
     }
 
     synchronized List<Message> storedMessages(String topic) {
         List<Message> all = new ArrayList<>();
-        for (int queue = 0; queue < topics.getOrDefault(topic, 0); queue++) {
+        for (int queue = 0; queue < queueCountsByTopic.getOrDefault(topic, 0); queue++) {
             all.addAll(storedMessages(topic, queue));
         }
         return all;
     }
 
-    synchronized long committed(String group, String topic, int queue) {
+    synchronized long committedOffset(String group, String topic, int queue) {
         return committedOffsets.getOrDefault(group + "/" + topic + "/" + queue, -1L);
     }
 
@@ -352,7 +352,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     synchronized void publish(Message message) {
-        topics.putIfAbsent(message.getTopic().getName(), 1);
+        queueCountsByTopic.putIfAbsent(message.getTopic().getName(), 1);
         store(message);
     }
 
@@ -373,11 +373,11 @@ final class FakeCluster implements AutoCloseable {
     private synchronized long store(Message message) {
         String topic = message.getTopic().getName();
         int queue = message.getSystemProperties().getQueueId();
-        Long known = offsetOfId.get(message.getSystemProperties().getMessageId());
+        Long known = offsetsByMessageId.get(message.getSystemProperties().getMessageId());
         if (known != null) {
             return known;
         }
-        List<Message> stored = queues.computeIfAbsent(topic + "/" + queue, name -> new ArrayList<>());
+        List<Message> stored = messagesByQueue.computeIfAbsent(topic + "/" + queue, name -> new ArrayList<>());
         long offset = stored.size();
         Message complete = message.toBuilder()
                 .setSystemProperties(message.getSystemProperties().toBuilder()
@@ -385,7 +385,7 @@ final class FakeCluster implements AutoCloseable {
                         .setStoreTimestamp(Timestamp.newBuilder().setSeconds(2)))
                 .build();
         stored.add(complete);
-        offsetOfId.put(message.getSystemProperties().getMessageId(), offset);
+        offsetsByMessageId.put(message.getSystemProperties().getMessageId(), offset);
         visibleMessages.computeIfAbsent(topic, name -> new ArrayList<>()).add(complete);
         notifyAll();
         return offset;
@@ -427,7 +427,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     /** The same status for the whole and each message. */
-    static SendMessageResponse rejection(SendMessageRequest request, Code code) {
+    static SendMessageResponse rejectionResponse(SendMessageRequest request, Code code) {
         SendMessageResponse.Builder response = SendMessageResponse.newBuilder().setStatus(Statuses.of(code));
         request.getMessagesList()
                 .forEach(message ->
@@ -458,7 +458,7 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private synchronized Status end(EndTransactionRequest request) {
+    private synchronized Status resolveTransaction(EndTransactionRequest request) {
         endRequests.add(request);
         Message half = pendingMessages.remove(request.getTransactionId());
         if (half != null) {
@@ -478,10 +478,11 @@ final class FakeCluster implements AutoCloseable {
                 super.endTransactions(request, response);
                 return;
             }
-            requestsOfEnds.add(request.getEndsCount());
+            transactionCountsPerEndRequest.add(request.getEndsCount());
             EndTransactionsResponse.Builder results =
                     EndTransactionsResponse.newBuilder().setStatus(Statuses.OK);
-            request.getEndsList().forEach(transactionRequest -> results.addResults(end(transactionRequest)));
+            request.getEndsList()
+                    .forEach(transactionRequest -> results.addResults(resolveTransaction(transactionRequest)));
             reply(response, results.build());
         }
     }
@@ -489,7 +490,7 @@ final class FakeCluster implements AutoCloseable {
     private final class Cluster extends ClusterGrpc.ClusterImplBase {
         @Override
         public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> response) {
-            GroupView.Builder group = GroupView.newBuilder().setName("g1").setGroupUuid(describedUuid);
+            GroupView.Builder group = GroupView.newBuilder().setName("g1").setGroupUuid(advertisedGroupUuid);
             synchronized (FakeCluster.this) {
                 group.setTerm(term).setLeaderId(leader);
             }
@@ -520,7 +521,7 @@ final class FakeCluster implements AutoCloseable {
             QueryRouteResponse.Builder route = QueryRouteResponse.newBuilder();
             Integer count;
             synchronized (FakeCluster.this) {
-                count = topics.get(topic);
+                count = queueCountsByTopic.get(topic);
             }
             if (count == null) {
                 route.setStatus(Statuses.of(Code.TOPIC_NOT_FOUND));
@@ -546,11 +547,11 @@ final class FakeCluster implements AutoCloseable {
             return new StreamObserver<>() {
                 @Override
                 public void onNext(InboundProduceRequest request) {
-                    requestBatches.add(request.batches().size());
+                    batchCountsPerRequest.add(request.batches().size());
                     threads.execute(() -> {
                         ProduceResponse.Builder built = ProduceResponse.newBuilder();
                         for (int ordinal = 0; ordinal < request.batches().size(); ordinal++) {
-                            built.addOutcomes(outcome(send(clientId, toSendRequest(request, ordinal)))
+                            built.addOutcomes(toProduceOutcome(send(clientId, toSendRequest(request, ordinal)))
                                     .setCorrelation(request.correlationId() + ordinal));
                         }
                         synchronized (response) {
@@ -573,7 +574,7 @@ final class FakeCluster implements AutoCloseable {
             };
         }
 
-        private static ProduceOutcome.Builder outcome(SendMessageResponse response) {
+        private static ProduceOutcome.Builder toProduceOutcome(SendMessageResponse response) {
             Status status = response.getEntriesCount() == 0
                     ? response.getStatus()
                     : response.getEntries(0).getStatus();
@@ -596,10 +597,11 @@ final class FakeCluster implements AutoCloseable {
             CompactBatchCursor cursor = batch.cursor();
             while (cursor.next()) {
                 int properties = cursor.propertiesLength() == 0 ? 0 : cursor.propertiesPosition() - start;
-                int system = cursor.systemLength() == 0 ? 0 : cursor.systemPosition() - start;
+                int system = cursor.systemPropertiesLength() == 0 ? 0 : cursor.systemPropertiesPosition() - start;
                 try {
                     SystemProperties.Builder facts =
-                            SystemProperties.parseFrom(bytes.substring(system, system + cursor.systemLength()))
+                            SystemProperties.parseFrom(
+                                            bytes.substring(system, system + cursor.systemPropertiesLength()))
                                     .toBuilder()
                                     .setMessageId(batch.messageId(cursor.ordinal()))
                                     .setQueueId(batch.queueId())
@@ -622,9 +624,9 @@ final class FakeCluster implements AutoCloseable {
 
         private SendMessageResponse send(@Nullable String clientId, SendMessageRequest request) {
             arrivals.add(new Arrival(id, clientId == null ? "" : clientId, request));
-            return sendScript.apply(id, request).orElseGet(() -> {
+            return sendResponseOverride.apply(id, request).orElseGet(() -> {
                 if (!awaitLeader()) {
-                    return rejection(request, Code.TOO_MANY_REQUESTS);
+                    return rejectionResponse(request, Code.TOO_MANY_REQUESTS);
                 }
                 var response = SendMessageResponse.newBuilder().setStatus(Statuses.OK);
                 request.getMessagesList().forEach(message -> response.addEntries(storeMessage(message)));
@@ -642,7 +644,7 @@ final class FakeCluster implements AutoCloseable {
 
         @Override
         public void endTransaction(EndTransactionRequest request, StreamObserver<EndTransactionResponse> response) {
-            var result = EndTransactionResponse.newBuilder().setStatus(end(request));
+            var result = EndTransactionResponse.newBuilder().setStatus(resolveTransaction(request));
             reply(response, result.build());
         }
 
@@ -669,7 +671,7 @@ final class FakeCluster implements AutoCloseable {
 
         @Override
         public StreamObserver<TelemetryCommand> telemetry(StreamObserver<TelemetryCommand> response) {
-            sessions.add(response);
+            telemetryStreams.add(response);
             return new StreamObserver<>() {
                 @Override
                 public void onNext(TelemetryCommand command) {
@@ -729,7 +731,7 @@ final class FakeCluster implements AutoCloseable {
                     Message message = available.remove(0);
                     taken.add(message.toBuilder()
                             .setSystemProperties(message.getSystemProperties().toBuilder()
-                                    .setReceiptHandle("handle-" + handleCounter++)
+                                    .setReceiptHandle("handle-" + receiptHandleCounter++)
                                     .setDeliveryAttempt(
                                             message.getSystemProperties().getDeliveryAttempt() + 1))
                             .build());
@@ -791,7 +793,7 @@ final class FakeCluster implements AutoCloseable {
                 long deadline = System.nanoTime()
                         + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
                 String queue = queueKey(request.getMessageQueue());
-                while (queues.getOrDefault(queue, List.of()).size() <= request.getOffset()
+                while (messagesByQueue.getOrDefault(queue, List.of()).size() <= request.getOffset()
                         && System.nanoTime() < deadline
                         && !call.isCancelled()
                         && !dead) {
@@ -801,7 +803,7 @@ final class FakeCluster implements AutoCloseable {
                         return;
                     }
                 }
-                queues.getOrDefault(queue, List.of()).stream()
+                messagesByQueue.getOrDefault(queue, List.of()).stream()
                         .skip(request.getOffset())
                         .limit(request.getBatchSize())
                         .forEach(found::add);
@@ -837,7 +839,7 @@ final class FakeCluster implements AutoCloseable {
 
         @Override
         public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> response) {
-            long offset = committed(
+            long offset = committedOffset(
                     request.getGroup().getName(),
                     request.getMessageQueue().getTopic().getName(),
                     request.getMessageQueue().getId());

@@ -16,11 +16,11 @@ abstract class FakeClusterFixture {
     ArgosyClient client;
 
     /** One replica, unless a test needs more: a slow call is repeated at the leader once that is known. */
-    static int replicasFor(TestInfo test) {
+    static int replicaCountFor(TestInfo test) {
         return test.getTags().contains(THREE_REPLICAS) ? 3 : 1;
     }
 
-    final void connect(int replicas) throws IOException {
+    final void startClusterAndClient(int replicas) throws IOException {
         cluster = new FakeCluster(replicas);
         client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
@@ -29,7 +29,7 @@ abstract class FakeClusterFixture {
         return request.getMessages(0).getBody().toStringUtf8();
     }
 
-    static Message text(String topic, String body) {
+    static Message textMessage(String topic, String body) {
         return Message.of(topic, body.getBytes(StandardCharsets.UTF_8));
     }
 

@@ -20,12 +20,12 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
 
     static final int BATCH_SIZE = 10;
 
-    private final int replica;
+    private final int replicaId;
     private final FakeCluster cluster;
     private final Executor threads;
 
-    FakeFetchService(int replica, FakeCluster cluster, Executor threads) {
-        this.replica = replica;
+    FakeFetchService(int replicaId, FakeCluster cluster, Executor threads) {
+        this.replicaId = replicaId;
         this.cluster = cluster;
         this.threads = threads;
     }
@@ -38,7 +38,7 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
             @Override
             public void onNext(FetchRequest request) {
                 threads.execute(() -> {
-                    FetchResponse response = response(request, call);
+                    FetchResponse response = buildFetchResponse(request, call);
                     synchronized (call) {
                         if (!call.isCancelled()) {
                             call.onNext(response);
@@ -59,7 +59,7 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
         };
     }
 
-    private FetchResponse response(FetchRequest request, ServerCallStreamObserver<?> call) {
+    private FetchResponse buildFetchResponse(FetchRequest request, ServerCallStreamObserver<?> call) {
         List<Message> stored = cluster.awaitStored(
                 request.getTopic(), request.getQueueId(), request.getOffset(), request.getWaitMillis(), call);
         FetchResponse.Builder response = FetchResponse.newBuilder()
@@ -89,7 +89,7 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
         }
         response.setCode(bytes == 0 ? Code.MESSAGE_NOT_FOUND_VALUE : Code.OK_VALUE)
                 .setNextOffset(offset);
-        return cluster.fetchScript.apply(replica, response.build());
+        return cluster.fetchResponseOverride.apply(replicaId, response.build());
     }
 
     /** The stored format of messages from RocketMQ gRPC clients. */

@@ -23,7 +23,7 @@ import java.util.Set;
 final class FaultInjectedClient {
 
     static final String TOPIC = "t";
-    static final int QUEUES = 4;
+    static final int QUEUE_COUNT = 4;
     private static final Duration SEND_INTERVAL = Duration.ofMillis(100);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
@@ -32,9 +32,9 @@ final class FaultInjectedClient {
     final SimulatedNetwork network;
     final SimulatedGroup group;
     final Duration deliveryTimeout;
-    final List<SendRecord> sent = new ArrayList<>();
+    final List<SendRecord> sendRecords = new ArrayList<>();
     final Set<SendRecord> pendingSends = new LinkedHashSet<>();
-    private final long[] newestStoredNanos = new long[QUEUES];
+    private final long[] newestStoredNanos = new long[QUEUE_COUNT];
     final List<List<String>> pulledBodies = new ArrayList<>();
     final List<List<String>> filteredBodies = new ArrayList<>();
     final Set<String> pushedBodies = new HashSet<>();
@@ -48,9 +48,9 @@ final class FaultInjectedClient {
         this.random = new Random(seed);
         this.network = new SimulatedNetwork(time, random);
         SimulatedCluster cluster = new SimulatedCluster(network);
-        this.group = cluster.group("g1", 3);
-        cluster.topic(TOPIC, QUEUES);
-        cluster.topic("idle", 1);
+        this.group = cluster.createBrokerGroup("g1", 3);
+        cluster.createTopic(TOPIC, QUEUE_COUNT);
+        cluster.createTopic("idle", 1);
         this.deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(25));
         this.client = SimulatedClients.connect(TOPIC, time, network, random);
         this.producer = client.producer()
@@ -58,7 +58,7 @@ final class FaultInjectedClient {
                 .buffer(64 << 20, Duration.ZERO)
                 .linger(Duration.ofMillis(random.nextInt(3)))
                 .build();
-        for (int queue = 0; queue < QUEUES; queue++) {
+        for (int queue = 0; queue < QUEUE_COUNT; queue++) {
             pulledBodies.add(new ArrayList<>());
             filteredBodies.add(new ArrayList<>());
             sendRepeatedly(queue, 0);
@@ -71,7 +71,7 @@ final class FaultInjectedClient {
                 .cache(20 + random.nextInt(100), 100 + random.nextInt(1000))
                 .threads(new SimulatedExecutor(time, () -> random.nextInt(3_000_000)))
                 .listener(message -> {
-                    pushedBodies.add(text(message));
+                    pushedBodies.add(bodyText(message));
                     return ConsumeResult.SUCCESS;
                 })
                 .build();
@@ -81,7 +81,7 @@ final class FaultInjectedClient {
                 .build());
     }
 
-    private static String text(ReceivedMessage message) {
+    private static String bodyText(ReceivedMessage message) {
         return new String(message.body(), UTF_8);
     }
 
@@ -94,7 +94,7 @@ final class FaultInjectedClient {
 
     private void send(int queue, String body) {
         SendRecord message = new SendRecord(queue, body, time.nanoTime(), this::onOutcome);
-        sent.add(message);
+        sendRecords.add(message);
         pendingSends.add(message);
         producer.sendAsync(
                 Message.builder(TOPIC, body.getBytes(UTF_8)).queueIndex(queue).build(), message);
@@ -102,7 +102,7 @@ final class FaultInjectedClient {
 
     private void onOutcome(SendRecord message) {
         if (message.receipt != null) {
-            newestStoredNanos[message.orderingKey] = message.atNanos;
+            newestStoredNanos[message.orderingKey] = message.sentAtNanos;
         }
         pendingSends.remove(message);
         // Some applications send the next message from the callback.
@@ -113,13 +113,13 @@ final class FaultInjectedClient {
 
     private void startPullConsumer(PullConsumer.Builder builder, List<List<String>> into) {
         PullConsumer consumer = builder.longPolling(Duration.ofSeconds(2)).build();
-        for (int queue = 0; queue < QUEUES; queue++) {
+        for (int queue = 0; queue < QUEUE_COUNT; queue++) {
             consumer.assign(new QueueRef(TOPIC, "g1", queue), 0);
         }
         time.schedulePeriodic(POLL_INTERVAL.toNanos(), () -> {
             List<ReceivedMessage> messages = consumer.poll(Duration.ZERO);
             while (!messages.isEmpty()) {
-                messages.forEach(message -> into.get(message.queue().queueId()).add(text(message)));
+                messages.forEach(message -> into.get(message.queue().queueId()).add(bodyText(message)));
                 messages = consumer.poll(Duration.ZERO);
             }
         });
@@ -128,7 +128,7 @@ final class FaultInjectedClient {
     private void receive(SimpleConsumer consumer) {
         consumer.startReceive(32, Duration.ofSeconds(30)).result.whenComplete((messages, failure) -> {
             if (failure == null) {
-                messages.forEach(message -> receivedBodies.add(text(message)));
+                messages.forEach(message -> receivedBodies.add(bodyText(message)));
                 consumer.acknowledge(messages);
             }
             time.schedule(POLL_INTERVAL.toNanos(), () -> receive(consumer));
@@ -140,7 +140,7 @@ final class FaultInjectedClient {
     }
 
     /** Whether every queue has taken a message that was sent after the time. */
-    boolean everyQueueTookOneSince(long nanos) {
+    boolean everyQueueStoredMessageSince(long nanos) {
         return Arrays.stream(newestStoredNanos).allMatch(newest -> newest >= nanos);
     }
 
@@ -156,6 +156,6 @@ final class FaultInjectedClient {
     }
 
     List<Stored> storedMessages(int queue) {
-        return group.log().queue(TOPIC, queue);
+        return group.log().queueMessages(TOPIC, queue);
     }
 }

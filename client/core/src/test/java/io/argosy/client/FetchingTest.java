@@ -36,7 +36,7 @@ final class FetchingTest extends FakeClusterFixture {
     @BeforeEach
     void start() throws Exception {
         cluster = new FakeCluster(3);
-        cluster.topic("t", 1);
+        cluster.createTopic("t", 1);
         client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
     }
 
@@ -84,7 +84,7 @@ final class FetchingTest extends FakeClusterFixture {
                 assertThat(message.bornAt()).isEqualTo(Instant.ofEpochSecond(1));
                 assertThat(message.storedAt()).isEqualTo(Instant.ofEpochSecond(2));
                 assertThat(message.deliveryAttempt()).isZero();
-                String compactId = MessageIdFormatter.text(77, 5, 100 + i % FakeFetchService.BATCH_SIZE);
+                String compactId = MessageIdFormatter.format(77, 5, 100 + i % FakeFetchService.BATCH_SIZE);
                 assertThat(message.messageId()).isEqualTo(compact ? compactId : "id" + i);
             }
             assertThat(consumer.position(QUEUE)).isEqualTo(25);
@@ -96,7 +96,7 @@ final class FetchingTest extends FakeClusterFixture {
         cluster.servesCompactBatches = true;
         publish(100);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
-        cluster.fetchScript = (replica, response) -> {
+        cluster.fetchResponseOverride = (replica, response) -> {
             asked.add(replica);
             return isFirstContacted(replica) ? corruptResponse(response) : response;
         };
@@ -112,7 +112,7 @@ final class FetchingTest extends FakeClusterFixture {
     void batchCorruptOnAllReplicasIsReportedAndCanBeSkipped() {
         cluster.servesCompactBatches = true;
         publish(30);
-        cluster.fetchScript = (replica, response) ->
+        cluster.fetchResponseOverride = (replica, response) ->
                 response.getRunsCount() > 0 && response.getRuns(0).getBaseOffset() < 10
                         ? corruptResponse(response)
                         : response;
@@ -128,7 +128,7 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void consumerSwitchesReplicaIfAMessageIsMissing() {
         publish(100);
-        cluster.fetchScript = (replica, response) ->
+        cluster.fetchResponseOverride = (replica, response) ->
                 isFirstContacted(replica) ? withError(response, Code.HA_NOT_AVAILABLE) : response;
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
@@ -140,7 +140,7 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void messageMissingOnAllReplicasIsReported() {
         publish(10);
-        cluster.fetchScript = (replica, response) -> withError(response, Code.INTERNAL_ERROR);
+        cluster.fetchResponseOverride = (replica, response) -> withError(response, Code.INTERNAL_ERROR);
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
@@ -164,10 +164,10 @@ final class FetchingTest extends FakeClusterFixture {
 
     @Test
     void prefetchStaysWithinTheBufferLimit() {
-        cluster.topic("t", 4);
+        cluster.createTopic("t", 4);
         publish(5_000);
         AtomicLong sent = new AtomicLong();
-        cluster.fetchScript = (replica, response) -> {
+        cluster.fetchResponseOverride = (replica, response) -> {
             sent.addAndGet(
                     response.getRunsList().stream().mapToLong(Run::getCount).sum());
             return response;
@@ -191,7 +191,7 @@ final class FetchingTest extends FakeClusterFixture {
     void fetchSwitchesToTheNewLeader() {
         publish(10);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
-        cluster.fetchScript = (replica, response) -> {
+        cluster.fetchResponseOverride = (replica, response) -> {
             asked.add(replica);
             return response;
         };

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 final class FewerQueuesTest extends SimulationFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final SimulatedGroup group = cluster.group("g1", 1);
+    private final SimulatedGroup group = cluster.createBrokerGroup("g1", 1);
     private final ArgosyClient client = connect("g1-1", 8);
     private final Producer producer = client.producer().build();
 
     @BeforeEach
-    void replaceTheTopic() {
+    void reduceQueueCount() {
         group.limitQueues(2);
     }
 
@@ -28,13 +28,14 @@ final class FewerQueuesTest extends SimulationFixture {
 
             assertThat(receipt.queue().queueId()).isLessThan(2);
         }
-        assertThat(group.log().queue("t", 0).size() + group.log().queue("t", 1).size())
+        assertThat(group.log().queueMessages("t", 0).size()
+                        + group.log().queueMessages("t", 1).size())
                 .isEqualTo(16);
     }
 
     @Test
     void routeIsRefreshedImmediately() {
-        cluster.topic("t", 2);
+        cluster.createTopic("t", 2);
 
         time.await(producer.sendAsync(Message.of("t", new byte[1])));
         time.advance(Duration.ofMillis(100));

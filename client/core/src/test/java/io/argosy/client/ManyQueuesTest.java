@@ -29,8 +29,8 @@ class ManyQueuesTest {
         Random random = new Random(seed);
         SimulatedNetwork network = new SimulatedNetwork(time, random);
         SimulatedCluster cluster = new SimulatedCluster(network);
-        SimulatedGroup group = cluster.group("g1", 3);
-        cluster.topic("t", QUEUES);
+        SimulatedGroup group = cluster.createBrokerGroup("g1", 3);
+        cluster.createTopic("t", QUEUES);
         ArgosyClient client = SimulatedClients.connect("t", time, network, random);
         Producer producer = client.producer().inFlight(2, 4 << 20).build();
         network.faults(new Faults(0, 0, 0, 0, 0, 0.02, 0.02));
@@ -48,8 +48,11 @@ class ManyQueuesTest {
 
         for (int i = 0; i < sends.size(); i++) {
             assertThat(sends.get(i).join().queueOffset()).isEqualTo(i / QUEUES);
-            assertThat(group.log().queue("t", i % QUEUES)).hasSize(ROUNDS);
-            assertThat(group.log().queue("t", i % QUEUES).get(i / QUEUES).body())
+            assertThat(group.log().queueMessages("t", i % QUEUES)).hasSize(ROUNDS);
+            assertThat(group.log()
+                            .queueMessages("t", i % QUEUES)
+                            .get(i / QUEUES)
+                            .body())
                     .startsWith(i + " ");
         }
         assertThat(group.largestRequestBytes()).isBetween(256 << 10, 520 << 10);

@@ -38,13 +38,13 @@ import org.junit.jupiter.api.TestInfo;
 /** Tests the sending of ordered and delayed messages. */
 final class OrderedSenderTest extends FakeClusterFixture {
 
-    private static final int GROUPS = 20;
+    private static final int MESSAGE_GROUP_COUNT = 20;
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        connect(replicasFor(test));
-        cluster.topic("steps", 1);
-        cluster.topic("t", 4);
+        startClusterAndClient(replicaCountFor(test));
+        cluster.createTopic("steps", 1);
+        cluster.createTopic("t", 4);
     }
 
     @Test
@@ -77,8 +77,8 @@ final class OrderedSenderTest extends FakeClusterFixture {
     void messageGroupOrderIsPreservedDespiteSendFailures() throws Exception {
         Random random = new Random(1);
         cluster.onSend((replica, request) -> {
-            int rejected = random.nextInt(2 * GROUPS);
-            if (rejected >= GROUPS) {
+            int rejected = random.nextInt(2 * MESSAGE_GROUP_COUNT);
+            if (rejected >= MESSAGE_GROUP_COUNT) {
                 return Optional.empty();
             }
             return rejectMatching(request, Code.TOO_MANY_REQUESTS, inMessageGroup(rejected));
@@ -86,7 +86,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 10_000; i++) {
-                sends.add(producer.sendAsync(fifoMessage(i % GROUPS, Integer.toString(i))));
+                sends.add(producer.sendAsync(fifoMessage(i % MESSAGE_GROUP_COUNT, Integer.toString(i))));
                 if (i == 5_000) {
                     sends.get(0).join();
                     cluster.kill(1);
@@ -99,13 +99,13 @@ final class OrderedSenderTest extends FakeClusterFixture {
         assertThat(sends).allSatisfy(send -> assertThat(send).isCompleted());
         var stored = cluster.storedMessages("steps");
         assertThat(stored).hasSize(10_000);
-        for (int group = 0; group < GROUPS; group++) {
+        for (int group = 0; group < MESSAGE_GROUP_COUNT; group++) {
             int first = group;
             assertThat(stored.stream()
                             .filter(inMessageGroup(group))
                             .map(message -> Integer.parseInt(message.getBody().toStringUtf8())))
-                    .isEqualTo(IntStream.range(0, 10_000 / GROUPS)
-                            .mapToObj(i -> first + i * GROUPS)
+                    .isEqualTo(IntStream.range(0, 10_000 / MESSAGE_GROUP_COUNT)
+                            .mapToObj(i -> first + i * MESSAGE_GROUP_COUNT)
                             .toList());
         }
         assertThat(cluster.arrivals.size()).as("requests").isLessThan(2_000);
@@ -144,7 +144,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(2, 4 << 20).build()) {
             for (int i = 0; i < 400; i++) {
-                producer.sendOneWay(i % 2 == 0 ? fifoMessage(i % GROUPS, "x") : text("t", "x"));
+                producer.sendOneWay(i % 2 == 0 ? fifoMessage(i % MESSAGE_GROUP_COUNT, "x") : textMessage("t", "x"));
             }
             producer.flush();
         }
@@ -227,7 +227,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     @Test
     void closeWaitsForAcceptedSendsAndRejectsNewOnes() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
-        cluster.holdSends(first, request -> true);
+        cluster.blockMatchingSends(first, request -> true);
         Producer producer = client.producer().build();
         CompletableFuture<SendReceipt> inFlight = producer.sendAsync(fifoMessage(0, "a"));
         CompletableFuture<SendReceipt> waiting = producer.sendAsync(fifoMessage(0, "b"));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 final class OrderingUnderFaultsTest {
 
-    private static final int GROUPS = 7;
+    private static final int MESSAGE_GROUP_COUNT = 7;
 
     /** Covers one attempt at an unresponsive server, and then the queued sends. */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
@@ -42,8 +42,8 @@ final class OrderingUnderFaultsTest {
         private final SimulatedGroup brokers;
         private final Duration deliveryTimeout;
         private final Producer producer;
-        private final List<SendRecord> sent = new ArrayList<>();
-        private final long[] newestStoredNanos = new long[GROUPS];
+        private final List<SendRecord> sendRecords = new ArrayList<>();
+        private final long[] newestStoredNanos = new long[MESSAGE_GROUP_COUNT];
         private final boolean acceptsBatches;
         private int pendingSends;
         private boolean sending = true;
@@ -52,8 +52,8 @@ final class OrderingUnderFaultsTest {
             random = new Random(seed);
             SimulatedNetwork network = new SimulatedNetwork(time, random);
             SimulatedCluster cluster = new SimulatedCluster(network);
-            brokers = cluster.group("g1", 3);
-            cluster.topic("steps", 3);
+            brokers = cluster.createBrokerGroup("g1", 3);
+            cluster.createTopic("steps", 3);
             acceptsBatches = seed % 3 != 0;
             if (acceptsBatches) {
                 time.schedule(random.nextInt(500_000_000), () -> changeFifoQueueCount(3));
@@ -65,7 +65,7 @@ final class OrderingUnderFaultsTest {
                     .buffer(64 << 20, Duration.ZERO)
                     .linger(Duration.ofMillis(random.nextInt(3)))
                     .build();
-            for (int group = 0; group < GROUPS; group++) {
+            for (int group = 0; group < MESSAGE_GROUP_COUNT; group++) {
                 sendRepeatedly(group, 0);
             }
         }
@@ -80,7 +80,7 @@ final class OrderingUnderFaultsTest {
         private void sendRepeatedly(int group, int number) {
             if (sending) {
                 SendRecord message = new SendRecord(group, group + "/" + number, time.nanoTime(), this::onOutcome);
-                sent.add(message);
+                sendRecords.add(message);
                 pendingSends++;
                 producer.sendAsync(
                         Message.builder("steps", message.body.getBytes(UTF_8))
@@ -93,7 +93,7 @@ final class OrderingUnderFaultsTest {
 
         private void onOutcome(SendRecord message) {
             if (message.receipt != null) {
-                newestStoredNanos[message.orderingKey] = message.atNanos;
+                newestStoredNanos[message.orderingKey] = message.sentAtNanos;
             }
             pendingSends--;
         }
@@ -103,7 +103,7 @@ final class OrderingUnderFaultsTest {
             FaultInjector.runWithFaults(
                     brokers, Duration.ofSeconds(2 + random.nextInt(random.nextInt(4) == 0 ? 150 : 12)));
             long over = time.nanoTime();
-            assertThat(time.awaitWithin(RECOVERY_TIMEOUT, () -> everyGroupTookOneSince(over)))
+            assertThat(time.awaitWithin(RECOVERY_TIMEOUT, () -> everyGroupStoredMessageSince(over)))
                     .as("every group sends again")
                     .isTrue();
             sending = false;
@@ -112,11 +112,11 @@ final class OrderingUnderFaultsTest {
                     .isTrue();
             assertThat(producer.bufferedBytes()).isZero();
             assertOutcomesMatchLog();
-            assertThat(brokers.sendLog().storedInBatches() > 0).isEqualTo(acceptsBatches);
+            assertThat(brokers.sendLog().batchedMessageCount() > 0).isEqualTo(acceptsBatches);
             assertThat(time.taskFailures()).isEmpty();
         }
 
-        private boolean everyGroupTookOneSince(long nanos) {
+        private boolean everyGroupStoredMessageSince(long nanos) {
             return Arrays.stream(newestStoredNanos).allMatch(newest -> newest >= nanos);
         }
 
@@ -133,7 +133,7 @@ final class OrderingUnderFaultsTest {
                             message.getSystemProperties().getMessageId(),
                             message.getBody().toStringUtf8()));
             Set<String> acknowledged = new HashSet<>();
-            for (SendRecord message : sent) {
+            for (SendRecord message : sendRecords) {
                 assertThat(message.outcomeCount).as("%s", message).isEqualTo(1);
                 if (message.receipt != null) {
                     acknowledged.add(message.body);
@@ -142,11 +142,11 @@ final class OrderingUnderFaultsTest {
                     assertThat(kept).as("%s", message).doesNotContain(message.body);
                 }
             }
-            for (int group = 0; group < GROUPS; group++) {
+            for (int group = 0; group < MESSAGE_GROUP_COUNT; group++) {
                 String prefix = group + "/";
                 assertThat(bodies.stream().filter(body -> body.startsWith(prefix) && acknowledged.contains(body)))
                         .as("order of group %s", group)
-                        .isEqualTo(sent.stream()
+                        .isEqualTo(sendRecords.stream()
                                 .map(message -> message.body)
                                 .filter(body -> body.startsWith(prefix) && acknowledged.contains(body))
                                 .toList());

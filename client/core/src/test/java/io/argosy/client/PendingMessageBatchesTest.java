@@ -47,7 +47,7 @@ final class PendingMessageBatchesTest {
         Random random = new Random(1);
         SimulatedNetwork network = new SimulatedNetwork(time, random);
         SimulatedCluster cluster = new SimulatedCluster(network);
-        group = cluster.group("g1", 3);
+        group = cluster.createBrokerGroup("g1", 3);
         group.hosts()
                 .forEach(host -> host.serveUnary(CallsGrpc.getEndTransactionsMethod(), request -> {
                     ends.add(request);
@@ -55,7 +55,7 @@ final class PendingMessageBatchesTest {
                     response.clearFailures();
                     return built;
                 }));
-        cluster.topic("t", 1);
+        cluster.createTopic("t", 1);
         ArgosyClient client = SimulatedClients.builder("g1-1;g1-2;g1-3", new ClientEnvironment(time, network, random))
                 .clock(() -> NOW)
                 .build();
@@ -64,7 +64,7 @@ final class PendingMessageBatchesTest {
     }
 
     @AfterEach
-    void nothingWasThrownAndNothingIsHeld() {
+    void assertNoFailuresOrBufferedBytes() {
         time.advance(Duration.ofSeconds(1));
         assertThat(time.taskFailures()).isEmpty();
         assertThat(producer.bufferedBytes()).isZero();
@@ -79,7 +79,7 @@ final class PendingMessageBatchesTest {
         return Message.builder("t", body.getBytes(UTF_8));
     }
 
-    private CompletableFuture<Transaction> sendHalf(String body) {
+    private CompletableFuture<Transaction> sendHalfMessage(String body) {
         return producer.sendInTransactionAsync(message(body).build());
     }
 
@@ -87,15 +87,15 @@ final class PendingMessageBatchesTest {
         return producer.sendAsync(message(body).deliverAt(due).build());
     }
 
-    private Stream<TicketRun> endedRanges() {
+    private Stream<TicketRun> endedTransactionRanges() {
         return ends.stream().flatMap(request -> request.getRunsList().stream());
     }
 
     private List<Stored> batchedMessages() {
-        return group.log().queue("t", 0);
+        return group.log().queueMessages("t", 0);
     }
 
-    private List<String> sentUnbatched() {
+    private List<String> unbatchedMessageBodies() {
         return group.sendLog().storedMessages().stream()
                 .map(sent -> sent.getBody().toStringUtf8())
                 .toList();
@@ -113,16 +113,16 @@ final class PendingMessageBatchesTest {
     @Test
     void messagesAreUnbatchedUntilTheBrokerSupportsTheirBatches() {
         time.advance(Duration.ofSeconds(6));
-        time.await(sendHalf("before"));
+        time.await(sendHalfMessage("before"));
 
         enableBatchVersion2();
-        time.await(sendHalf("after"));
+        time.await(sendHalfMessage("after"));
 
-        assertThat(sentUnbatched()).containsExactly("before");
+        assertThat(unbatchedMessageBodies()).containsExactly("before");
         assertThat(batchedMessages()).singleElement().satisfies(stored -> {
             assertThat(stored.body()).isEqualTo("after");
-            assertThat(stored.batch().isPending()).isTrue();
-            assertThat(stored.batch().dueMillis(0)).isEqualTo(CompactBatch.HALF_MESSAGE);
+            assertThat(stored.batch().hasDelayedOrHalfMessages()).isTrue();
+            assertThat(stored.batch().dueMillis(0)).isEqualTo(CompactBatch.HALF_MESSAGE_DUE_TIME);
         });
     }
 
@@ -135,14 +135,14 @@ final class PendingMessageBatchesTest {
             sends.add(producer.sendAsync(message("now").build()));
             sends.add(producer.sendAsync(
                     message("later").deliverAfter(Duration.ofMinutes(30)).build()));
-            sends.add(sendHalf("half"));
+            sends.add(sendHalfMessage("half"));
         }
         sends.forEach(time::await);
 
         assertThat(batchedMessages()).hasSize(300).extracting(Stored::messageId).doesNotHaveDuplicates();
         assertThat(batchedMessages().stream().map(Stored::batch).distinct()).hasSize(6);
         assertThat(batchedMessages())
-                .allSatisfy(stored -> assertThat(stored.batch().isPending())
+                .allSatisfy(stored -> assertThat(stored.batch().hasDelayedOrHalfMessages())
                         .isEqualTo(!stored.body().equals("now")));
     }
 
@@ -157,11 +157,11 @@ final class PendingMessageBatchesTest {
         SendReceipt last = time.await(sends.get(2));
 
         Stored stored = batchedMessages().get(2);
-        assertThat(stored.ordinal()).isEqualTo(1);
+        assertThat(stored.indexInBatch()).isEqualTo(1);
         assertThat(stored.batch().dueMillis(1)).isEqualTo(due.toEpochMilli() - 2);
         assertThat(last.queueOffset()).isEqualTo(-1);
         assertThat(last.recallHandle())
-                .contains(RecallHandleCodec.text(
+                .contains(RecallHandleCodec.encode(
                         "g1", StoredLog.TOPIC_ID, due.toEpochMilli() - 2, 2, stored.messageId()));
     }
 
@@ -182,56 +182,57 @@ final class PendingMessageBatchesTest {
         sends.forEach(time::await);
 
         assertThat(batchedMessages()).extracting(Stored::body).containsExactly("in flight", "open");
-        assertThat(sentUnbatched()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
+        assertThat(unbatchedMessageBodies()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
     }
 
     @Test
-    void commitsOfOneBatchAreSentAsOneRange() {
+    void transactionCommitsOfOneBatchAreSentAsOneRange() {
         enableBatchVersion2();
 
         IntStream.range(0, 100)
-                .mapToObj(i -> sendHalf("m" + i).thenCompose(Transaction::commitAsync))
+                .mapToObj(i -> sendHalfMessage("m" + i).thenCompose(Transaction::commitAsync))
                 .toList()
                 .forEach(time::await);
 
         assertThat(ends).extracting(EndTransactionsRequest::getBrokerGroup).containsOnly("g1");
-        assertThat(endedRanges()).containsExactlyInAnyOrder(ticketRange(0, 1, true), ticketRange(1, 99, true));
+        assertThat(endedTransactionRanges())
+                .containsExactlyInAnyOrder(ticketRange(0, 1, true), ticketRange(1, 99, true));
     }
 
     @Test
     void throttledEndTransactionIsRetriedIndividually() {
         enableBatchVersion2();
-        CompletableFuture<?> inFlight = sendHalf("first");
+        CompletableFuture<?> inFlight = sendHalfMessage("first");
         response.addFailures(FailedEnd.newBuilder()
                 .setNumber(1)
                 .setStatus(Status.newBuilder().setCode(Code.TOO_MANY_REQUESTS)));
 
         IntStream.range(0, 3)
-                .mapToObj(i -> sendHalf("m" + i).thenCompose(Transaction::commitAsync))
+                .mapToObj(i -> sendHalfMessage("m" + i).thenCompose(Transaction::commitAsync))
                 .toList()
                 .forEach(time::await);
         time.await(inFlight);
 
-        assertThat(endedRanges()).containsExactly(ticketRange(1, 3, true), ticketRange(2, 1, true));
+        assertThat(endedTransactionRanges()).containsExactly(ticketRange(1, 3, true), ticketRange(2, 1, true));
     }
 
     @Test
     void failedTransactionEndDoesNotFailOthers() {
         enableBatchVersion2();
-        CompletableFuture<?> inFlight = sendHalf("first");
+        CompletableFuture<?> inFlight = sendHalfMessage("first");
         response.addFailures(FailedEnd.newBuilder()
                 .setNumber(1)
                 .setStatus(Status.newBuilder().setCode(Code.INVALID_TRANSACTION_ID)));
 
         List<CompletableFuture<Void>> ended = IntStream.range(0, 3)
-                .mapToObj(i -> sendHalf("m" + i)
+                .mapToObj(i -> sendHalfMessage("m" + i)
                         .thenCompose(transaction -> i < 2 ? transaction.commitAsync() : transaction.rollbackAsync()))
                 .toList();
         time.await(inFlight);
         time.await(ended.get(0));
         time.await(ended.get(2));
 
-        assertThat(endedRanges()).containsExactly(ticketRange(1, 2, true), ticketRange(3, 1, false));
+        assertThat(endedTransactionRanges()).containsExactly(ticketRange(1, 2, true), ticketRange(3, 1, false));
         assertThatThrownBy(() -> ArgosyClient.await(ended.get(1))).isInstanceOf(ArgosyException.Refused.class);
     }
 }

@@ -45,7 +45,7 @@ final class PrefetchLimiterTest {
         reserve(limiter, "a", 1);
         assertThat(grants).isEmpty();
 
-        limiter.onFinished(1_000);
+        limiter.onMessageProcessed(1_000);
 
         assertThat(grants).containsExactly("a1");
     }
@@ -56,10 +56,10 @@ final class PrefetchLimiterTest {
         reserve(limiter, "start", 128);
         limiter.onReceived(2, 40, 0);
         for (int i = 0; i < 30; i++) {
-            limiter.onFinished(0);
+            limiter.onMessageProcessed(0);
         }
         for (int i = 0; i < 10; i++) {
-            limiter.onDropped(0);
+            limiter.onMessageDropped(0);
         }
 
         reserve(limiter, "fast", 128);

@@ -40,9 +40,9 @@ final class ProducerTest extends FakeClusterFixture {
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
-        connect(replicasFor(test));
-        cluster.topic("t", 4);
-        cluster.topic("one", 1);
+        startClusterAndClient(replicaCountFor(test));
+        cluster.createTopic("t", 4);
+        cluster.createTopic("one", 1);
     }
 
     @Test
@@ -75,24 +75,24 @@ final class ProducerTest extends FakeClusterFixture {
     void changedRouteIsAppliedAndAnUnchangedOneIsNotReparsed() throws Exception {
         BlockingQueue<TopicRoute> routes = new LinkedBlockingQueue<>();
         try (Producer producer = client.producer().build()) {
-            producer.send(text("t", "1"));
+            producer.send(textMessage("t", "1"));
             client.link().addRouteListener(routes::add);
             client.link().refreshRoute("t");
             TopicRoute before = routes.take();
             client.link().refreshRoute("t");
             assertThat(routes.take()).isSameAs(before);
 
-            cluster.topic("t", 6);
+            cluster.createTopic("t", 6);
             client.link().refreshRoute("t");
 
             assertThat(routes.take().queues()).hasSize(6);
-            SendReceipt receipt = producer.send(textForQueue("t", 5, "2"));
+            SendReceipt receipt = producer.send(textMessageForQueue("t", 5, "2"));
             assertThat(receipt.queue()).isEqualTo(new QueueRef("t", "g1", 5));
 
-            cluster.topic("t", 2);
+            cluster.createTopic("t", 2);
             client.link().refreshRoute("t");
             routes.take();
-            assertThatThrownBy(() -> producer.send(textForQueue("t", 5, "3")))
+            assertThatThrownBy(() -> producer.send(textMessageForQueue("t", 5, "3")))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("has 2 queues");
         }
@@ -101,13 +101,13 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void messagesThatArriveDuringAnInFlightRequestAreSentTogether() throws Exception {
         CountDownLatch first = new CountDownLatch(1);
-        cluster.holdSends(first, request -> request.getMessagesCount() == 1);
+        cluster.blockMatchingSends(first, request -> request.getMessagesCount() == 1);
         try (Producer producer = client.producer().build()) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
-            sends.add(producer.sendAsync(text("one", "0")));
+            sends.add(producer.sendAsync(textMessage("one", "0")));
             await().until(() -> cluster.arrivals.size() == 1);
             for (int i = 1; i <= 100; i++) {
-                sends.add(producer.sendAsync(text("one", Integer.toString(i))));
+                sends.add(producer.sendAsync(textMessage("one", Integer.toString(i))));
             }
             first.countDown();
             for (int i = 0; i < sends.size(); i++) {
@@ -122,7 +122,7 @@ final class ProducerTest extends FakeClusterFixture {
     @ParameterizedTest
     @ValueSource(longs = {0, 200})
     void batchesOfManyQueuesShareARequestButFailIndependently(long lingerMillis) throws Exception {
-        cluster.topic("wide", 100);
+        cluster.createTopic("wide", 100);
         CountDownLatch first = new CountDownLatch(1);
         AtomicInteger busy = new AtomicInteger(1);
         cluster.onSend((replica, request) -> {
@@ -131,10 +131,10 @@ final class ProducerTest extends FakeClusterFixture {
                 Background.await(first);
             }
             if (body.equals("13") && busy.getAndDecrement() > 0) {
-                return Optional.of(FakeCluster.rejection(request, Code.TOO_MANY_REQUESTS));
+                return Optional.of(FakeCluster.rejectionResponse(request, Code.TOO_MANY_REQUESTS));
             }
             return body.equals("17")
-                    ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_TOPIC))
+                    ? Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_TOPIC))
                     : Optional.empty();
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
@@ -143,13 +143,13 @@ final class ProducerTest extends FakeClusterFixture {
                 .inFlight(1, 4 << 20)
                 .build()) {
             for (int i = 0; i < 100; i++) {
-                sends.add(producer.sendAsync(textForQueue("wide", i, Integer.toString(i))));
+                sends.add(producer.sendAsync(textMessageForQueue("wide", i, Integer.toString(i))));
             }
             first.countDown();
             await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
         }
 
-        assertThat(cluster.requestBatches).containsExactly(1, 99, 1);
+        assertThat(cluster.batchCountsPerRequest).containsExactly(1, 99, 1);
         assertThatThrownBy(sends.remove(17)::join).hasCauseInstanceOf(ArgosyException.Refused.class);
         assertThat(sends)
                 .allSatisfy(send -> assertThat(send.join().queueOffset()).isZero());
@@ -157,16 +157,16 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void messagesAlternatingBetweenTopicsStillShareRequests() throws Exception {
-        cluster.topic("orders", 10);
-        cluster.topic("payments", 10);
+        cluster.createTopic("orders", 10);
+        cluster.createTopic("payments", 10);
         CountDownLatch first = new CountDownLatch(1);
-        cluster.holdSends(first, request -> true);
+        cluster.blockMatchingSends(first, request -> true);
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer =
                 client.producer().linger(Duration.ZERO).inFlight(1, 4 << 20).build()) {
             for (int queue = 0; queue < 10; queue++) {
                 for (String topic : List.of("orders", "payments")) {
-                    sends.add(producer.sendAsync(textForQueue(topic, queue, "x")));
+                    sends.add(producer.sendAsync(textMessageForQueue(topic, queue, "x")));
                 }
             }
             first.countDown();
@@ -175,7 +175,7 @@ final class ProducerTest extends FakeClusterFixture {
 
         assertThat(sends)
                 .allSatisfy(send -> assertThat(send.join().queueOffset()).isZero());
-        assertThat(cluster.requestBatches).containsExactly(1, 10, 9);
+        assertThat(cluster.batchCountsPerRequest).containsExactly(1, 10, 9);
     }
 
     @Test
@@ -183,7 +183,7 @@ final class ProducerTest extends FakeClusterFixture {
         try (Producer producer =
                 client.producer().batch(10_000, 7).linger(Duration.ofMillis(5)).build()) {
             for (int i = 0; i < 200; i++) {
-                producer.sendOneWay(text("one", "x".repeat(i % 50 == 0 ? 20_000 : 100)));
+                producer.sendOneWay(textMessage("one", "x".repeat(i % 50 == 0 ? 20_000 : 100)));
             }
             producer.flush();
         }
@@ -203,7 +203,7 @@ final class ProducerTest extends FakeClusterFixture {
         try (Producer producer =
                 client.producer().compression(how).linger(Duration.ofMillis(5)).build()) {
             for (int i = 0; i < 300; i++) {
-                producer.sendOneWay(text("one", "again and again the same " + i));
+                producer.sendOneWay(textMessage("one", "again and again the same " + i));
             }
             producer.flush();
         }
@@ -217,7 +217,7 @@ final class ProducerTest extends FakeClusterFixture {
     void messagesSpreadEvenlyOverQueues() {
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 40; i++) {
-                producer.send(text("t", "m" + i));
+                producer.send(textMessage("t", "m" + i));
             }
         }
 
@@ -243,14 +243,16 @@ final class ProducerTest extends FakeClusterFixture {
     void retryAfterABusyResponseKeepsMessageIdAndClientId() {
         AtomicInteger rejections = new AtomicInteger(3);
         cluster.onSend((replica, request) -> rejections.getAndDecrement() > 0
-                ? Optional.of(FakeCluster.rejection(request, Code.TOO_MANY_REQUESTS))
+                ? Optional.of(FakeCluster.rejectionResponse(request, Code.TOO_MANY_REQUESTS))
                 : Optional.empty());
         try (Producer producer = client.producer().build()) {
-            producer.send(text("t", "x"));
+            producer.send(textMessage("t", "x"));
         }
 
         assertThat(cluster.arrivals).hasSize(4);
-        assertThat(cluster.arrivals.stream().map(FakeCluster.Arrival::ids).distinct())
+        assertThat(cluster.arrivals.stream()
+                        .map(FakeCluster.Arrival::messageIds)
+                        .distinct())
                 .hasSize(1);
         assertThat(cluster.arrivals.stream().map(FakeCluster.Arrival::clientId).distinct())
                 .hasSize(1);
@@ -258,9 +260,10 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void rejectedSendFailsImmediatelyWithTheReason() {
-        cluster.onSend((replica, request) -> Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG)));
+        cluster.onSend(
+                (replica, request) -> Optional.of(FakeCluster.rejectionResponse(request, Code.ILLEGAL_MESSAGE_TAG)));
         try (Producer producer = client.producer().build()) {
-            assertThatThrownBy(() -> producer.send(text("t", "x")))
+            assertThatThrownBy(() -> producer.send(textMessage("t", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("ILLEGAL_MESSAGE_TAG")
                     .satisfies(hasCode(40004))
@@ -275,16 +278,16 @@ final class ProducerTest extends FakeClusterFixture {
     void singleSenderDoesNotLingerButConcurrentSendersDo() throws Exception {
         CountDownLatch response = new CountDownLatch(1);
         List<CompletableFuture<SendReceipt>> others = new ArrayList<>();
-        cluster.holdSends(response, request -> firstBody(request).equals("c"));
+        cluster.blockMatchingSends(response, request -> firstBody(request).equals("c"));
         try (Producer producer = client.producer().linger(Duration.ofMinutes(1)).build()) {
-            producer.send(text("one", "a"));
-            producer.send(text("one", "b"));
-            CompletableFuture<SendReceipt> alone = producer.sendAsync(text("one", "c"));
-            others.add(producer.sendAsync(text("one", "d")));
-            others.add(producer.sendAsync(text("one", "e")));
+            producer.send(textMessage("one", "a"));
+            producer.send(textMessage("one", "b"));
+            CompletableFuture<SendReceipt> alone = producer.sendAsync(textMessage("one", "c"));
+            others.add(producer.sendAsync(textMessage("one", "d")));
+            others.add(producer.sendAsync(textMessage("one", "e")));
             response.countDown();
             alone.get();
-            others.add(producer.sendAsync(text("one", "f")));
+            others.add(producer.sendAsync(textMessage("one", "f")));
             producer.flush();
         }
 
@@ -296,22 +299,22 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void outgoingRequestIncludesLingeringMessages() throws Exception {
-        cluster.topic("wide", 3);
+        cluster.createTopic("wide", 3);
         CountDownLatch first = new CountDownLatch(1);
-        cluster.holdSends(first, request -> firstBody(request).equals("0"));
+        cluster.blockMatchingSends(first, request -> firstBody(request).equals("0"));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer()
                 .linger(Duration.ofMinutes(1))
                 .batch(1 << 20, 2)
                 .build()) {
             for (int queue : List.of(0, 1, 2, 2)) {
-                sends.add(producer.sendAsync(textForQueue("wide", queue, Integer.toString(queue))));
+                sends.add(producer.sendAsync(textMessageForQueue("wide", queue, Integer.toString(queue))));
             }
             first.countDown();
             await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
         }
 
-        assertThat(cluster.requestBatches).containsExactlyInAnyOrder(1, 2);
+        assertThat(cluster.batchCountsPerRequest).containsExactlyInAnyOrder(1, 2);
     }
 
     @Test
@@ -319,13 +322,13 @@ final class ProducerTest extends FakeClusterFixture {
         try (Producer producer =
                 client.producer().linger(Duration.ofMillis(200)).build()) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
-            sends.add(producer.sendAsync(text("one", "a")));
+            sends.add(producer.sendAsync(textMessage("one", "a")));
             sends.add(producer.sendAsync(
                     Message.builder("one", "b".getBytes(UTF_8)).tag("a|b").build()));
             sends.add(producer.sendAsync(Message.builder("one", "c".getBytes(UTF_8))
                     .property("TAGS", "x")
                     .build()));
-            sends.add(producer.sendAsync(text("one", "d")));
+            sends.add(producer.sendAsync(textMessage("one", "d")));
             producer.flush();
 
             assertThat(sends.get(0)).isCompleted();
@@ -338,7 +341,7 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void unknownTopicErrorSuggestsTheCreateCommand() {
         try (Producer producer = client.producer().build()) {
-            assertThatThrownBy(() -> producer.send(text("nope", "x")))
+            assertThatThrownBy(() -> producer.send(textMessage("nope", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("nope")
                     .hasMessageContaining("argosy topic create");
@@ -366,9 +369,9 @@ final class ProducerTest extends FakeClusterFixture {
     void sendsGoDirectlyToTheLeader() {
         cluster.leader(2);
         try (Producer producer = client.producer().build()) {
-            producer.send(text("t", "first"));
+            producer.send(textMessage("t", "first"));
             await().untilAsserted(() -> {
-                producer.send(text("t", "x"));
+                producer.send(textMessage("t", "x"));
                 assertThat(lastReplica()).isEqualTo(2);
             });
         }
@@ -378,10 +381,10 @@ final class ProducerTest extends FakeClusterFixture {
     @Tag(THREE_REPLICAS)
     void leaderKillLosesNoSendAndKeepsOrder() throws Exception {
         try (Producer producer = client.producer().build()) {
-            producer.send(text("one", "warm"));
+            producer.send(textMessage("one", "warm"));
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
             for (int i = 0; i < 3000; i++) {
-                sends.add(producer.sendAsync(text("one", Integer.toString(i))));
+                sends.add(producer.sendAsync(textMessage("one", Integer.toString(i))));
                 if (i == 500) {
                     cluster.kill(1);
                 }
@@ -413,9 +416,9 @@ final class ProducerTest extends FakeClusterFixture {
                 Producer producer = patient.producer()
                         .deliveryTimeout(Duration.ofMinutes(10))
                         .build()) {
-            producer.send(text("one", "warm"));
+            producer.send(textMessage("one", "warm"));
             await().untilAsserted(() -> {
-                producer.send(text("one", "warm too"));
+                producer.send(textMessage("one", "warm too"));
                 assertThat(lastReplica()).isEqualTo(1);
             });
             cluster.onSend((replica, request) -> {
@@ -425,7 +428,7 @@ final class ProducerTest extends FakeClusterFixture {
                 }
                 return Optional.empty();
             });
-            CompletableFuture<SendReceipt> send = producer.sendAsync(text("one", "moved"));
+            CompletableFuture<SendReceipt> send = producer.sendAsync(textMessage("one", "moved"));
             frozen.await();
 
             cluster.leader(3);
@@ -441,22 +444,22 @@ final class ProducerTest extends FakeClusterFixture {
     @Tag(THREE_REPLICAS)
     void sendsContinueAfterAKilledReplicaCameBack() throws Exception {
         try (Producer producer = client.producer().build()) {
-            producer.send(text("t", "a"));
+            producer.send(textMessage("t", "a"));
             cluster.kill(1);
             cluster.leader(2);
-            producer.send(text("t", "b"));
+            producer.send(textMessage("t", "b"));
             cluster.restart(1);
             cluster.kill(2);
             cluster.kill(3);
             cluster.leader(1);
-            producer.send(text("t", "c"));
+            producer.send(textMessage("t", "c"));
         }
 
         assertThat(cluster.storedMessages("t")).hasSize(3);
     }
 
     @Test
-    void sendListenerIsNotifiedEvenIfAnotherThrew() {
+    void sendListenerIsNotifiedEvenIfAnotherListenerThrows() {
         List<SendReceipt> receipts = new CopyOnWriteArrayList<>();
         Consumer<SendReceipt> throwing = receipt -> {
             if (receipt.queueOffset() == 1) {
@@ -467,10 +470,10 @@ final class ProducerTest extends FakeClusterFixture {
         SendListener good = new Listener(receipts::add, failure -> fail(failure));
         SendListener bad = new Listener(throwing, failure -> fail(failure));
         try (Producer producer = client.producer().linger(Duration.ofMillis(5)).build()) {
-            producer.sendAsync(text("one", "0"), good);
-            producer.sendAsync(text("one", "1"), bad);
-            producer.sendAsync(text("one", "2"), bad);
-            producer.sendAsync(text("one", "3"), good);
+            producer.sendAsync(textMessage("one", "0"), good);
+            producer.sendAsync(textMessage("one", "1"), bad);
+            producer.sendAsync(textMessage("one", "2"), bad);
+            producer.sendAsync(textMessage("one", "3"), good);
             producer.flush();
         }
 
@@ -481,7 +484,8 @@ final class ProducerTest extends FakeClusterFixture {
     void sendListenerIsNotifiedOfRejections() {
         List<ArgosyException> failures = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
-            producer.sendAsync(text("one", ""), new Listener(receipt -> fail("stored: " + receipt), failures::add));
+            producer.sendAsync(
+                    textMessage("one", ""), new Listener(receipt -> fail("stored: " + receipt), failures::add));
         }
 
         assertThat(failures).singleElement().isInstanceOf(ArgosyException.Refused.class);
@@ -496,7 +500,7 @@ final class ProducerTest extends FakeClusterFixture {
                 client.producer().buffer(50_000, Duration.ofMillis(50)).build()) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
             while (sends.isEmpty() || !sends.get(sends.size() - 1).isCompletedExceptionally()) {
-                sends.add(impatient.sendAsync(text("one", "x".repeat(1000))));
+                sends.add(impatient.sendAsync(textMessage("one", "x".repeat(1000))));
             }
             CompletableFuture<SendReceipt> rejected = sends.remove(sends.size() - 1);
             assertThatThrownBy(rejected::join)
@@ -514,15 +518,15 @@ final class ProducerTest extends FakeClusterFixture {
     void nonBlockingSendFailsImmediatelyIfTheBufferIsFull() {
         try (Producer producer =
                 client.producer().buffer(1_000, Duration.ofSeconds(30)).build()) {
-            producer.send(text("one", "known"));
+            producer.send(textMessage("one", "known"));
         }
         cluster.pause();
         try (Producer producer = client.producer().buffer(1_000, Duration.ZERO).build()) {
-            CompletableFuture<SendReceipt> taken = producer.sendAsync(text("one", "x".repeat(900)));
-            CompletableFuture<SendReceipt> rejected = producer.sendAsync(text("one", "y"));
+            CompletableFuture<SendReceipt> taken = producer.sendAsync(textMessage("one", "x".repeat(900)));
+            CompletableFuture<SendReceipt> rejected = producer.sendAsync(textMessage("one", "y"));
 
             assertThatThrownBy(rejected::join).hasCauseInstanceOf(ArgosyException.BufferFull.class);
-            assertThatThrownBy(() -> producer.sendOneWay(text("one", "z")))
+            assertThatThrownBy(() -> producer.sendOneWay(textMessage("one", "z")))
                     .isInstanceOf(ArgosyException.BufferFull.class)
                     .satisfies(e -> assertThat(e.getStackTrace()).isNotEmpty());
             cluster.leader(1);
@@ -555,7 +559,7 @@ final class ProducerTest extends FakeClusterFixture {
         try (ArgosyClient lost = wrong.build();
                 Producer producer =
                         lost.producer().buffer(1 << 20, Duration.ofMillis(300)).build()) {
-            await().untilAsserted(() -> assertThatThrownBy(() -> producer.send(text("t", "x")))
+            await().untilAsserted(() -> assertThatThrownBy(() -> producer.send(textMessage("t", "x")))
                     .isInstanceOf(ArgosyException.NotReachable.class)
                     .hasMessageContaining(reason));
         }
@@ -564,11 +568,11 @@ final class ProducerTest extends FakeClusterFixture {
     @Test
     void waitingInsideACallbackIsRejectedInsteadOfHanging() throws Exception {
         try (Producer producer = client.producer().build()) {
-            producer.send(text("t", "warm"));
+            producer.send(textMessage("t", "warm"));
             CountDownLatch go = new CountDownLatch(1);
-            cluster.holdSends(go, request -> true);
-            CompletableFuture<Throwable> inside = producer.sendAsync(text("t", "a"))
-                    .thenApply(receipt -> catchThrowable(() -> producer.send(text("t", "b"))));
+            cluster.blockMatchingSends(go, request -> true);
+            CompletableFuture<Throwable> inside = producer.sendAsync(textMessage("t", "a"))
+                    .thenApply(receipt -> catchThrowable(() -> producer.send(textMessage("t", "b"))));
             go.countDown();
             assertThat(inside.get()).isInstanceOf(IllegalStateException.class);
         }
@@ -579,12 +583,12 @@ final class ProducerTest extends FakeClusterFixture {
         Producer producer = client.producer().linger(Duration.ofMinutes(1)).build();
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
-            sends.add(producer.sendAsync(text("one", "m" + i)));
+            sends.add(producer.sendAsync(textMessage("one", "m" + i)));
         }
         producer.close();
 
         assertThat(sends).allSatisfy(send -> assertThat(send).isCompleted());
-        assertThatThrownBy(() -> producer.send(text("one", "late"))).isInstanceOf(ArgosyException.Closed.class);
+        assertThatThrownBy(() -> producer.send(textMessage("one", "late"))).isInstanceOf(ArgosyException.Closed.class);
     }
 
     /** The notification times out after one second, which a slow machine may exceed. */
@@ -592,7 +596,7 @@ final class ProducerTest extends FakeClusterFixture {
     void producerNotifiesTheBrokerOnClose() {
         await().until(() -> {
             try (Producer producer = client.producer().build()) {
-                producer.send(text("t", "x"));
+                producer.send(textMessage("t", "x"));
             }
             return !cluster.terminatedClients.isEmpty();
         });
@@ -603,9 +607,10 @@ final class ProducerTest extends FakeClusterFixture {
         Producer producer =
                 client.producer().deliveryTimeout(Duration.ofMillis(300)).build();
         // On a slow machine the first ones take longer than they may.
-        await().ignoreExceptionsInstanceOf(ArgosyException.class).untilAsserted(() -> producer.send(text("t", "warm")));
+        await().ignoreExceptionsInstanceOf(ArgosyException.class)
+                .untilAsserted(() -> producer.send(textMessage("t", "warm")));
         cluster.pause();
-        CompletableFuture<SendReceipt> stuck = producer.sendAsync(text("t", "x"));
+        CompletableFuture<SendReceipt> stuck = producer.sendAsync(textMessage("t", "x"));
         client.close();
 
         assertThatThrownBy(stuck::get).hasCauseInstanceOf(ArgosyException.class);
@@ -616,7 +621,7 @@ final class ProducerTest extends FakeClusterFixture {
         try (Producer producer = client.producer()
                 .transactionChecker(message -> TransactionDecision.UNKNOWN)
                 .build()) {
-            producer.sendInTransaction(text("t", "x"));
+            producer.sendInTransaction(textMessage("t", "x"));
 
             await().untilAsserted(() -> assertThat(cluster.telemetry).anySatisfy(command -> {
                 assertThat(command.getSettings().getPublishing().getTopicsList())
@@ -629,10 +634,10 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     void topicWithManyQueuesKeepsQueueIdsIntact() {
-        cluster.topic("wide", 20_000);
+        cluster.createTopic("wide", 20_000);
         try (Producer producer = client.producer().build()) {
             for (int queue : List.of(0, 127, 128, 16_383, 16_384, 19_999)) {
-                SendReceipt receipt = producer.send(textForQueue("wide", queue, "x"));
+                SendReceipt receipt = producer.send(textMessageForQueue("wide", queue, "x"));
 
                 assertThat(receipt.queue().queueId()).isEqualTo(queue);
                 assertThat(cluster.storedMessages("wide", queue)).hasSize(1);
@@ -662,7 +667,7 @@ final class ProducerTest extends FakeClusterFixture {
         }
     }
 
-    private static Message textForQueue(String topic, int queue, String body) {
+    private static Message textMessageForQueue(String topic, int queue, String body) {
         return Message.builder(topic, body.getBytes(UTF_8)).queueIndex(queue).build();
     }
 }

@@ -21,7 +21,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws IOException {
-        connect(1);
+        startClusterAndClient(1);
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */
@@ -31,7 +31,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
         assertThat(client.link().fetchGroupUuid("g1").join()).isNotEmpty();
         assertThat(offsets(consumer, 10)).hasSize(10);
         consumer.commit(QUEUE, 6);
-        cluster.restore();
+        cluster.simulateRestoreWithNewUuid();
         LongStream.range(10, 15).forEach(i -> cluster.publish("t", "m" + i));
         assertThat(consumer.endOffset(QUEUE)).isEqualTo(15);
     }
@@ -53,11 +53,11 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
             readAndRestore(consumer);
 
             assertThat(consumer.poll(Duration.ofMillis(400))).isEmpty();
-            cluster.describeNewUuid();
+            cluster.advertiseNewGroupUuid();
 
             assertThat(offsets(consumer, 9)).containsExactly(6L, 7L, 8L, 9L, 10L, 11L, 12L, 13L, 14L);
             consumer.commit();
-            assertThat(cluster.committed("g", "t", 0)).isEqualTo(15);
+            assertThat(cluster.committedOffset("g", "t", 0)).isEqualTo(15);
         }
     }
 
@@ -69,11 +69,11 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
             assertThatThrownBy(consumer::commit)
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("was restored");
-            cluster.describeNewUuid();
+            cluster.advertiseNewGroupUuid();
             assertThat(client.link().fetchGroupUuid("g1").join()).isNotEmpty();
             assertThatThrownBy(() -> consumer.commit(QUEUE, 10)).hasMessageContaining("was restored");
 
-            assertThat(cluster.committed("g", "t", 0)).isEqualTo(6);
+            assertThat(cluster.committedOffset("g", "t", 0)).isEqualTo(6);
         }
     }
 }

@@ -26,7 +26,7 @@ final class PushConsumerLifecycleTest {
     private final CountDownLatch listenerLatch = new CountDownLatch(1);
 
     PushConsumerLifecycleTest() throws IOException {
-        cluster.topic("t", 1);
+        cluster.createTopic("t", 1);
         cluster.publish("t", "a");
     }
 
@@ -91,7 +91,7 @@ final class PushConsumerLifecycleTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void runningListenerCanSendWhileTheClientCloses(boolean consumerIsClosing) throws InterruptedException {
-        cluster.topic("out", 1);
+        cluster.createTopic("out", 1);
         List<Producer> producers =
                 Stream.generate(client.producer()::build).limit(4).toList();
         PushConsumer consumer = runningConsumer(LONG_TIMEOUT, message -> {

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 /** The push consumer's prefetching and lease renewal, in virtual time. */
 final class PushConsumerSimulationTest extends SimulationFixture {
 
-    private static final Duration FAST_PROCESSING = Duration.ofNanos(10_000);
+    private static final Duration FAST_PROCESSING_TIME = Duration.ofNanos(10_000);
 
-    private final SimulatedGroup group = cluster.group("g1", 3);
-    private final List<Long> firstDeliveries = new ArrayList<>();
-    private final List<Long> secondDeliveries = new ArrayList<>();
+    private final SimulatedGroup group = cluster.createBrokerGroup("g1", 3);
+    private final List<Long> firstConsumerOffsets = new ArrayList<>();
+    private final List<Long> secondConsumerOffsets = new ArrayList<>();
     private final ArgosyClient client = connect("g1-1;g1-2;g1-3", 1);
 
     private void publish(int messages) {
@@ -40,9 +40,9 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     }
 
     /** Starts a consumer that takes the only message, then a fast one that would get any redelivery. */
-    private PushConsumer holdOneMessage(Duration perMessage) {
+    private PushConsumer startSlowThenFastConsumer(Duration perMessage) {
         publish(1);
-        PushConsumer slow = consumer(perMessage, firstDeliveries).build();
+        PushConsumer slow = consumer(perMessage, firstConsumerOffsets).build();
         assertWithin(Duration.ofSeconds(5), () -> slow.cachedMessages() == 1);
         return slow;
     }
@@ -51,22 +51,23 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     void slowConsumerDoesNotStarveASecondConsumer() {
         group.serveLeaseRenewals();
         publish(800);
-        PushConsumer slow = consumer(Duration.ofMillis(250), firstDeliveries).build();
+        PushConsumer slow =
+                consumer(Duration.ofMillis(250), firstConsumerOffsets).build();
         time.advance(Duration.ofSeconds(20));
         assertThat(slow.cachedMessages()).isBetween(1, 7);
-        assertThat(firstDeliveries).hasSizeGreaterThan(75);
+        assertThat(firstConsumerOffsets).hasSizeGreaterThan(75);
 
-        consumer(FAST_PROCESSING, secondDeliveries).build();
+        consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
         time.advance(Duration.ofSeconds(5));
 
-        assertThat(firstDeliveries.size() + secondDeliveries.size()).isEqualTo(800);
-        assertThat(firstDeliveries).doesNotContainAnyElementsOf(secondDeliveries);
+        assertThat(firstConsumerOffsets.size() + secondConsumerOffsets.size()).isEqualTo(800);
+        assertThat(firstConsumerOffsets).doesNotContainAnyElementsOf(secondConsumerOffsets);
     }
 
     @Test
     void fastConsumerPrefetchesHundredsOfMessages() {
         publish(5_000);
-        PushConsumer fast = consumer(Duration.ofMillis(1), firstDeliveries).build();
+        PushConsumer fast = consumer(Duration.ofMillis(1), firstConsumerOffsets).build();
 
         assertWithin(Duration.ofSeconds(3), () -> fast.cachedMessages() > 500);
     }
@@ -74,16 +75,16 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     @Test
     void idleTopicsDoNotBlockABusyOne() {
         publish(100);
-        PushConsumer.Builder builder = consumer(Duration.ofMillis(100), firstDeliveries);
+        PushConsumer.Builder builder = consumer(Duration.ofMillis(100), firstConsumerOffsets);
         for (int i = 0; i < 10; i++) {
-            cluster.topic("idle" + i, 1);
+            cluster.createTopic("idle" + i, 1);
             builder.subscribe("idle" + i);
         }
         builder.build();
 
         time.advance(Duration.ofSeconds(11));
 
-        assertThat(firstDeliveries).hasSize(100);
+        assertThat(firstConsumerOffsets).hasSize(100);
     }
 
     @Test
@@ -91,19 +92,19 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.serveLeaseRenewals();
         group.loseReceiveResponses(1);
         publish(1);
-        consumer(FAST_PROCESSING, firstDeliveries).build();
+        consumer(FAST_PROCESSING_TIME, firstConsumerOffsets).build();
 
-        time.advance(LeaseRenewalTerms.LEASE.minusSeconds(1));
-        assertThat(firstDeliveries).isEmpty();
+        time.advance(LeaseRenewalTerms.LEASE_DURATION.minusSeconds(1));
+        assertThat(firstConsumerOffsets).isEmpty();
         time.advance(Duration.ofSeconds(2));
-        assertThat(firstDeliveries).containsExactly(0L);
+        assertThat(firstConsumerOffsets).containsExactly(0L);
     }
 
     @Test
     void slowListenerKeepsItsMessageThroughAFailoverAndLostRenewals() {
         group.serveLeaseRenewals();
-        holdOneMessage(Duration.ofMinutes(3));
-        consumer(FAST_PROCESSING, secondDeliveries).build();
+        startSlowThenFastConsumer(Duration.ofMinutes(3));
+        consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
 
         time.advance(Duration.ofSeconds(45));
         group.hosts().get(0).freeze();
@@ -112,8 +113,8 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.loseRenewals(4);
         time.advance(Duration.ofSeconds(90));
 
-        assertThat(firstDeliveries).containsExactly(0L);
-        assertThat(secondDeliveries).isEmpty();
+        assertThat(firstConsumerOffsets).containsExactly(0L);
+        assertThat(secondConsumerOffsets).isEmpty();
         int renewals = group.renewalRequests();
         time.advance(Duration.ofMinutes(1));
         assertThat(group.renewalRequests()).isEqualTo(renewals);
@@ -123,60 +124,60 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     void queuedMessageIsDroppedOnceItsLeaseHasEnded() {
         group.serveLeaseRenewals();
         group.loseRenewals(Integer.MAX_VALUE);
-        PushConsumer slow = holdOneMessage(Duration.ofMinutes(1));
-        consumer(FAST_PROCESSING, secondDeliveries).build();
+        PushConsumer slow = startSlowThenFastConsumer(Duration.ofMinutes(1));
+        consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
 
         time.advance(Duration.ofSeconds(35));
         group.loseRenewals(0);
         time.advance(Duration.ofMinutes(2));
 
-        assertThat(secondDeliveries).containsExactly(0L);
-        assertThat(firstDeliveries).isEmpty();
+        assertThat(secondConsumerOffsets).containsExactly(0L);
+        assertThat(firstConsumerOffsets).isEmpty();
         assertThat(slow.cachedMessages()).isZero();
     }
 
     @Test
     void renewalStopsThreeHoursAfterDelivery() {
         group.serveLeaseRenewals();
-        holdOneMessage(Duration.ofHours(4));
+        startSlowThenFastConsumer(Duration.ofHours(4));
 
         time.advance(LeaseRenewalTerms.TOTAL_LEASE_MAX.minusMinutes(1));
-        consumer(FAST_PROCESSING, secondDeliveries).build();
+        consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
         time.advance(Duration.ofMinutes(1));
-        assertThat(secondDeliveries).isEmpty();
-        time.advance(LeaseRenewalTerms.LEASE.plusSeconds(1));
-        assertThat(secondDeliveries).containsExactly(0L);
+        assertThat(secondConsumerOffsets).isEmpty();
+        time.advance(LeaseRenewalTerms.LEASE_DURATION.plusSeconds(1));
+        assertThat(secondConsumerOffsets).containsExactly(0L);
     }
 
     @Test
     void noMessageIsLostIfTheBrokerLacksLeaseRenewal() {
         group.grantLongLeases();
-        holdOneMessage(Duration.ofMinutes(1));
+        startSlowThenFastConsumer(Duration.ofMinutes(1));
 
         time.advance(Duration.ofSeconds(61));
 
-        assertThat(firstDeliveries).containsExactly(0L);
+        assertThat(firstConsumerOffsets).containsExactly(0L);
     }
 
     @Test
     void closingConsumerKeepsRenewingItsPrefetchedMessages() {
         group.serveLeaseRenewals();
         publish(1);
-        PushConsumer closing = consumer(FAST_PROCESSING, firstDeliveries)
+        PushConsumer closing = consumer(FAST_PROCESSING_TIME, firstConsumerOffsets)
                 .threads(SimulatedExecutor.serial(time, Duration.ofSeconds(10).toNanos())
-                        .terminatingAfter(LeaseRenewalTerms.LEASE.multipliedBy(3)))
+                        .terminatingAfter(LeaseRenewalTerms.LEASE_DURATION.multipliedBy(3)))
                 .build();
         assertWithin(Duration.ofSeconds(5), () -> closing.cachedMessages() == 1);
-        consumer(FAST_PROCESSING, secondDeliveries).build();
+        consumer(FAST_PROCESSING_TIME, secondConsumerOffsets).build();
 
         // The interrupt skips the wait for the termination notice, during which no virtual time would pass.
         Thread.currentThread().interrupt();
         closing.close();
 
         assertThat(Thread.interrupted()).isTrue();
-        assertThat(firstDeliveries).isEmpty();
-        assertThat(secondDeliveries).isEmpty();
-        time.advance(LeaseRenewalTerms.LEASE.multipliedBy(2));
-        assertThat(secondDeliveries).containsExactly(0L);
+        assertThat(firstConsumerOffsets).isEmpty();
+        assertThat(secondConsumerOffsets).isEmpty();
+        time.advance(LeaseRenewalTerms.LEASE_DURATION.multipliedBy(2));
+        assertThat(secondConsumerOffsets).containsExactly(0L);
     }
 }

@@ -9,7 +9,7 @@ final class SendRecord implements SendListener {
     final int orderingKey;
 
     final String body;
-    final long atNanos;
+    final long sentAtNanos;
     private final Consumer<SendRecord> onOutcome;
     int outcomeCount;
 
@@ -19,10 +19,10 @@ final class SendRecord implements SendListener {
     @Nullable
     ArgosyException failure;
 
-    SendRecord(int orderingKey, String body, long atNanos, Consumer<SendRecord> onOutcome) {
+    SendRecord(int orderingKey, String body, long sentAtNanos, Consumer<SendRecord> onOutcome) {
         this.orderingKey = orderingKey;
         this.body = body;
-        this.atNanos = atNanos;
+        this.sentAtNanos = sentAtNanos;
         this.onOutcome = onOutcome;
     }
 
@@ -42,7 +42,7 @@ final class SendRecord implements SendListener {
 
     @Override
     public String toString() {
-        return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, " + receipt
-                + ", " + failure;
+        return "message " + body + " sent at " + sentAtNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, "
+                + receipt + ", " + failure;
     }
 }

@@ -25,7 +25,7 @@ abstract class SimulationFixture {
 
     /** Creates the topic "t", and returns a client that knows its route. */
     final ArgosyClient connect(String endpoints, int queues) {
-        cluster.topic("t", queues);
+        cluster.createTopic("t", queues);
         ArgosyClient client = newClient(endpoints);
         time.await(client.link().route("t", Duration.ofSeconds(5)));
         return client;

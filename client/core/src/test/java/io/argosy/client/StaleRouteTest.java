@@ -33,8 +33,8 @@ final class StaleRouteTest {
     private final Random random = new Random(1);
     private final SimulatedNetwork network = new SimulatedNetwork(time, random);
     private final SimulatedCluster cluster = new SimulatedCluster(network);
-    private final SimulatedGroup oldGroup = cluster.group("g1", 1);
-    private final SimulatedGroup newGroup = cluster.group("g2", 1);
+    private final SimulatedGroup oldGroup = cluster.createBrokerGroup("g1", 1);
+    private final SimulatedGroup newGroup = cluster.createBrokerGroup("g2", 1);
     private ArgosyClient client;
     private Producer producer;
 
@@ -51,15 +51,15 @@ final class StaleRouteTest {
     }
 
     @BeforeEach
-    void placeTopic() {
-        cluster.topic("t", 4);
+    void createTopicOnOldGroup() {
+        cluster.createTopic("t", 4);
         cluster.remove(newGroup);
         client = newClient();
         producer = client.producer().build();
     }
 
     /** Lets the brokers support the send path, and connects a producer that knows this. */
-    private void connect(SendPath path) {
+    private void connectProducer(SendPath path) {
         if (path.name().endsWith("IN_BATCHES")) {
             for (SimulatedGroup group : List.of(oldGroup, newGroup)) {
                 group.enableBatchVersion2();
@@ -110,7 +110,7 @@ final class StaleRouteTest {
     @ParameterizedTest
     @EnumSource(SendPath.class)
     void sendsAreReroutedWhenTheTopicMoves(SendPath path) {
-        connect(path);
+        connectProducer(path);
         assertThat(time.await(send(path, 0)).queue().group()).isEqualTo("g1");
 
         moveTopic();
@@ -130,7 +130,7 @@ final class StaleRouteTest {
     @ParameterizedTest
     @EnumSource(names = {"PARTITION_KEY", "ORDERED", "ORDERED_IN_BATCHES"})
     void orderHoldsIfAnotherLookupFindsTheNewRouteFirst(SendPath path) {
-        connect(path);
+        connectProducer(path);
         time.await(send(path, 0));
 
         moveTopic();
@@ -150,7 +150,10 @@ final class StaleRouteTest {
             }
         }
         List<String> stored = path == SendPath.PARTITION_KEY
-                ? newGroup.log().queue("t", sends.get(299).join().queue().queueId()).stream()
+                ? newGroup
+                        .log()
+                        .queueMessages("t", sends.get(299).join().queue().queueId())
+                        .stream()
                         .map(Stored::body)
                         .toList()
                 : newGroup.sendLog().storedMessages().stream()
@@ -163,7 +166,7 @@ final class StaleRouteTest {
     @ParameterizedTest
     @EnumSource(SendPath.class)
     void possiblyStoredSendIsNotRerouted(SendPath path) {
-        connect(path);
+        connectProducer(path);
         time.await(send(path, 0));
         cluster.remove(oldGroup);
         cluster.add(newGroup);

@@ -23,15 +23,15 @@ final class TransactionsTest extends FakeClusterFixture {
 
     @BeforeEach
     void start() throws Exception {
-        connect(1);
-        cluster.topic("payments", 2);
+        startClusterAndClient(1);
+        cluster.createTopic("payments", 2);
     }
 
     @Test
     void halfMessageIsInvisibleUntilCommit() {
         try (Producer producer = client.producer().build()) {
-            Transaction kept = producer.sendInTransaction(text("payments", "kept"));
-            Transaction dropped = producer.sendInTransaction(text("payments", "dropped"));
+            Transaction kept = producer.sendInTransaction(textMessage("payments", "kept"));
+            Transaction dropped = producer.sendInTransaction(textMessage("payments", "dropped"));
             assertThat(cluster.storedMessages("payments")).isEmpty();
 
             kept.commit();
@@ -55,7 +55,7 @@ final class TransactionsTest extends FakeClusterFixture {
         List<CompletableFuture<Void>> ends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 1_000; i++) {
-                ends.add(producer.sendInTransactionAsync(text("payments", "p" + i))
+                ends.add(producer.sendInTransactionAsync(textMessage("payments", "p" + i))
                         .thenCompose(Transaction::commitAsync));
             }
             ends.forEach(CompletableFuture::join);
@@ -64,8 +64,9 @@ final class TransactionsTest extends FakeClusterFixture {
         assertThat(cluster.storedMessages("payments")).hasSize(1_000);
         assertThat(cluster.arrivals.size()).isLessThan(500);
         assertThat(cluster.endRequests).hasSizeGreaterThanOrEqualTo(1_000);
-        int together =
-                cluster.requestsOfEnds.stream().mapToInt(Integer::intValue).sum();
+        int together = cluster.transactionCountsPerEndRequest.stream()
+                .mapToInt(Integer::intValue)
+                .sum();
         assertThat(together).isBetween(old ? 0 : 500, old ? 0 : 1_000);
     }
 
@@ -88,7 +89,7 @@ final class TransactionsTest extends FakeClusterFixture {
                             .containsExactly("payments")));
 
             for (String id : List.of("open", "broken", "done", "undone")) {
-                cluster.sessions.get(0).onNext(checkCommand(id));
+                cluster.telemetryStreams.get(0).onNext(checkCommand(id));
             }
 
             await().until(() -> cluster.endRequests.size() == 2);

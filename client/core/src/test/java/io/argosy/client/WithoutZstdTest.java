@@ -32,7 +32,7 @@ final class WithoutZstdTest {
     @BeforeEach
     void start() throws IOException {
         cluster = new FakeCluster(1);
-        cluster.topic("t", 1);
+        cluster.createTopic("t", 1);
     }
 
     @Test
@@ -49,7 +49,7 @@ final class WithoutZstdTest {
         ByteString compressed = ByteString.copyFrom(
                 batch.seal(new CompactBatchBuilder.HeaderFields(0, 77, 1, 1_000, 5, 100), BodyCompressionCodec.ZSTD)
                         .toByteBuffer());
-        cluster.fetchScript = (replica, response) -> response.getRunsCount() == 0
+        cluster.fetchResponseOverride = (replica, response) -> response.getRunsCount() == 0
                 ? response
                 : response.toBuilder()
                         .setRuns(0, response.getRuns(0).toBuilder().setPayload(compressed))

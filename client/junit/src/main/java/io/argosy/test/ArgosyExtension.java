@@ -43,7 +43,8 @@ final class ArgosyExtension
      */
     private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTOR_CLIENT = new ThreadLocal<>();
 
-    private final Map<Object, ArgosyClient> clientsOfInstances = Collections.synchronizedMap(new IdentityHashMap<>());
+    private final Map<Object, ArgosyClient> clientsByTestInstance =
+            Collections.synchronizedMap(new IdentityHashMap<>());
 
     /**
      * Starts the cluster before the test instance is constructed. {@link #beforeAll} would be too late, because with
@@ -60,7 +61,7 @@ final class ArgosyExtension
         ArgosyClient client = CONSTRUCTOR_CLIENT.get();
         if (client != null) {
             CONSTRUCTOR_CLIENT.remove();
-            clientsOfInstances.put(instance, client);
+            clientsByTestInstance.put(instance, client);
         }
     }
 
@@ -68,8 +69,8 @@ final class ArgosyExtension
     public void preDestroyTestInstance(ExtensionContext context) {
         TestInstancePreDestroyCallback.preDestroyTestInstances(
                 context,
-                instance ->
-                        Optional.ofNullable(clientsOfInstances.remove(instance)).ifPresent(ArgosyClient::close));
+                instance -> Optional.ofNullable(clientsByTestInstance.remove(instance))
+                        .ifPresent(ArgosyClient::close));
     }
 
     @Override
@@ -123,11 +124,11 @@ final class ArgosyExtension
     @Override
     public void afterAll(ExtensionContext context) {
         // Look the cluster up without creating it, because JUnit also calls this method if the cluster could not start.
-        find(owner(context), ArgosyCluster.class).ifPresent(ArgosyCluster::reportFailureOnce);
+        find(clusterOwnerContext(context), ArgosyCluster.class).ifPresent(ArgosyCluster::reportFailureOnce);
     }
 
     private static ArgosyCluster cluster(ExtensionContext context) {
-        ExtensionContext owner = owner(context);
+        ExtensionContext owner = clusterOwnerContext(context);
         TestClusterPool clusters =
                 getOrCreate(context.getRoot(), TestClusterPool.class, TestClusterPool::new, TestClusterPool::close);
         return getOrCreate(
@@ -138,7 +139,7 @@ final class ArgosyExtension
      * Returns the JUnit context whose lifetime the cluster shares. A nested test class uses the context of its
      * outermost annotated class, unless it requests its own cluster.
      */
-    private static ExtensionContext owner(ExtensionContext context) {
+    private static ExtensionContext clusterOwnerContext(ExtensionContext context) {
         ExtensionContext owner = context;
         for (Optional<ExtensionContext> next = Optional.of(context);
                 next.isPresent();
@@ -173,14 +174,15 @@ final class ArgosyExtension
         synchronized (context) {
             return find(context, type).orElseGet(() -> {
                 T made = make.get();
-                context.getStore(NAMESPACE).put(key(context, type), new CloseableValue(made, () -> end.accept(made)));
+                context.getStore(NAMESPACE)
+                        .put(storeKey(context, type), new CloseableValue(made, () -> end.accept(made)));
                 return made;
             });
         }
     }
 
     private static <T> Optional<T> find(ExtensionContext context, Class<T> type) {
-        return Optional.ofNullable(context.getStore(NAMESPACE).get(key(context, type), CloseableValue.class))
+        return Optional.ofNullable(context.getStore(NAMESPACE).get(storeKey(context, type), CloseableValue.class))
                 .map(kept -> type.cast(kept.value));
     }
 
@@ -188,7 +190,7 @@ final class ArgosyExtension
      * Returns the key for a value in JUnit's extension store. The key includes the context's ID, because a lookup would
      * otherwise also find the values of enclosing contexts.
      */
-    private static Object key(ExtensionContext context, Class<?> type) {
+    private static Object storeKey(ExtensionContext context, Class<?> type) {
         return List.of(context.getUniqueId(), type);
     }
 

@@ -30,13 +30,13 @@ final class TestClusterPool {
 
     /** Returns the cluster for a test class that is starting. */
     synchronized ArgosyCluster acquire(boolean own) {
-        ArgosyCluster cluster = own ? ArgosyCluster.start() : shared();
+        ArgosyCluster cluster = own ? ArgosyCluster.start() : getOrStartSharedCluster();
         activeClusters.add(cluster);
-        publishEndpoints();
+        updateEndpointsProperty();
         return cluster;
     }
 
-    private ArgosyCluster shared() {
+    private ArgosyCluster getOrStartSharedCluster() {
         sharedCluster.filter(ArgosyCluster::isDirty).ifPresent(this::retire);
         if (sharedCluster.isEmpty()) {
             sharedCluster = Optional.of(ArgosyCluster.startOn(ports));
@@ -47,7 +47,7 @@ final class TestClusterPool {
     /** Releases the cluster of a test class that has finished. */
     synchronized void release(ArgosyCluster cluster) {
         activeClusters.remove(activeClusters.lastIndexOf(cluster));
-        publishEndpoints();
+        updateEndpointsProperty();
         if (!isShared(cluster) || cluster.isDirty()) {
             retire(cluster);
         }
@@ -67,7 +67,7 @@ final class TestClusterPool {
         return sharedCluster.filter(cluster::equals).isPresent();
     }
 
-    private void publishEndpoints() {
+    private void updateEndpointsProperty() {
         Optional<String> endpoints = activeClusters.isEmpty()
                 ? originalEndpoints
                 : Optional.of(activeClusters.get(activeClusters.size() - 1).endpoints());

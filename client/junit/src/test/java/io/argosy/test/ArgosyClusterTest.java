@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 @ArgosyTest
 final class ArgosyClusterTest {
 
-    private static final int KILLS = LongRun.ENABLED ? 20 : 2;
+    private static final int KILL_COUNT = LongRun.ENABLED ? 20 : 2;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration TEN_MINUTES = Duration.ofMinutes(10);
@@ -171,7 +171,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void advancingTimeExpiresMessagesAndDelayedRetentionStartsAtDelivery() {
+    void advancingTimeExpiresMessagesAndRetentionOfDelayedMessagesStartsAtDelivery() {
         client.admin().createTopic("brief", new TopicOptions().retention(HOUR));
         producer.send(message("brief", "brief"));
         producer.send(message("kept", "old"));
@@ -218,7 +218,7 @@ final class ArgosyClusterTest {
     @Test
     void killAndRestartLoseNoAcknowledgedMessage() {
         List<String> sent = new ArrayList<>();
-        for (int kill = 0; kill < KILLS; kill++) {
+        for (int kill = 0; kill < KILL_COUNT; kill++) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
             int killed = 0;
             for (int i = 0; i < 200; i++) {
@@ -281,7 +281,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void misuseFailsWithAdvice() {
+    void apiMisuseFailsWithAHelpfulMessage() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> cluster.advanceTime(Duration.ofSeconds(-1)))
                 .withMessage("the duration for advanceTime must be zero or more, not PT-1S");

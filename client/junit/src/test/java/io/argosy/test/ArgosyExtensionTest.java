@@ -140,7 +140,7 @@ final class ArgosyExtensionTest {
         @Test
         void ignoresTheServerFailure(ArgosyCluster cluster) {
             CLUSTERS.put("broken", cluster);
-            breakServers(cluster);
+            injectServerFailure(cluster);
         }
     }
 
@@ -149,7 +149,7 @@ final class ArgosyExtensionTest {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY);
 
-        TestExecutionSummary summary = run(
+        TestExecutionSummary summary = runTestClasses(
                 LeavesItClean.class, GetsItsClientInTheConstructor.class, LetsTimePass.class, MeetsABrokenServer.class);
 
         assertThat(summary.getFailures()).singleElement().satisfies(failure -> {
@@ -162,7 +162,7 @@ final class ArgosyExtensionTest {
                 .isSameAs(CLUSTERS.get("passing"))
                 .isNotSameAs(CLUSTERS.get("broken"));
         assertThat(System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY)).isEqualTo(endpointsBefore);
-        assertNothingIsLeft(before);
+        assertNoResourcesLeaked(before);
     }
 
     @Test
@@ -170,14 +170,14 @@ final class ArgosyExtensionTest {
     void classCanUseADedicatedClusterAndAReplicaKillReplacesTheSharedCluster() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
-        run(LeavesItClean.class, WantsItsOwn.class, KillsAReplica.class, MeetsABrokenServer.class);
+        runTestClasses(LeavesItClean.class, WantsItsOwn.class, KillsAReplica.class, MeetsABrokenServer.class);
 
         assertThat(CLUSTERS).containsOnlyKeys("clean", "nested", "own", "killing", "broken");
         assertThat(CLUSTERS.get("killing"))
                 .isSameAs(CLUSTERS.get("clean"))
                 .isNotSameAs(CLUSTERS.get("own"))
                 .isNotSameAs(CLUSTERS.get("broken"));
-        assertNothingIsLeft(before);
+        assertNoResourcesLeaked(before);
     }
 
     @Test
@@ -185,18 +185,18 @@ final class ArgosyExtensionTest {
     void cleanClusterIsClosedAtTheEndOfTheTestRun() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
-        assertThat(run(LeavesItClean.class).getFailures()).isEmpty();
+        assertThat(runTestClasses(LeavesItClean.class).getFailures()).isEmpty();
 
         ArgosyCluster ended = CLUSTERS.values().iterator().next();
         assertThatIllegalStateException().isThrownBy(ended::leader).withMessage("the cluster is closed");
-        assertNothingIsLeft(before);
+        assertNoResourcesLeaked(before);
     }
 
     @Test
     @LongRun
     void closeReportsAServerFailureWithoutJUnit() {
         ArgosyCluster cluster = ArgosyCluster.start();
-        breakServers(cluster);
+        injectServerFailure(cluster);
 
         assertThatThrownBy(cluster::close).hasMessageStartingWith("a server of the cluster failed: ");
         assertThat(cluster.directory()).doesNotExist();
@@ -238,7 +238,7 @@ final class ArgosyExtensionTest {
     }
 
     /** By an entry that no state machine knows. */
-    private static void breakServers(ArgosyCluster cluster) {
+    private static void injectServerFailure(ArgosyCluster cluster) {
         byte[] unknown = new byte[32];
         Arrays.fill(unknown, (byte) 0x7f);
         CRC32C crc = new CRC32C();
@@ -256,7 +256,7 @@ final class ArgosyExtensionTest {
         });
     }
 
-    private static void assertNothingIsLeft(Set<Thread> before) {
+    private static void assertNoResourcesLeaked(Set<Thread> before) {
         CLUSTERS.values().forEach(cluster -> assertThat(cluster.directory()).doesNotExist());
         await().pollInSameThread()
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
@@ -267,7 +267,7 @@ final class ArgosyExtensionTest {
                         .isEmpty());
     }
 
-    private static TestExecutionSummary run(Class<?>... classes) {
+    private static TestExecutionSummary runTestClasses(Class<?>... classes) {
         SummaryGeneratingListener listener = new SummaryGeneratingListener();
         LauncherFactory.create()
                 .execute(

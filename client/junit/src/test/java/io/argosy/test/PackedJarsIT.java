@@ -33,7 +33,7 @@ final class PackedJarsIT {
     @CsvSource({"io.argosy.client.ArgosyClient, client", "io.argosy.test.ArgosyCluster, test"})
     void noPackedFileCanClashWithAnApplicationFile(Class<?> member, String name) throws Exception {
         try (ZipFile jar = jarOf(member)) {
-            assertThat(files(jar))
+            assertThat(fileNamesIn(jar))
                     .filteredOn(file -> !file.startsWith("io/argosy/" + name + "/"))
                     .filteredOn(file -> !file.startsWith("io/argosy/shaded/" + name + "/"))
                     .filteredOn(file -> !file.startsWith("META-INF/services/io.argosy.shaded." + name + "."))
@@ -49,19 +49,19 @@ final class PackedJarsIT {
     void eachPackedLibraryIsReportedWithItsLicence(Class<?> member, String name) throws Exception {
         String shaded = "io/argosy/shaded/" + name + "/";
         try (ZipFile jar = jarOf(member)) {
-            List<String> named = text(jar, "META-INF/THIRD-PARTY.txt")
+            List<String> named = readEntryText(jar, "META-INF/THIRD-PARTY.txt")
                     .lines()
                     .filter(line -> line.matches(" {2}\\w+\\.\\S+ .*"))
                     .map(line -> shaded + line.strip().split(" ", 2)[0].replace('.', '/') + "/")
                     .toList();
 
-            assertThat(files(jar))
+            assertThat(fileNamesIn(jar))
                     .filteredOn(file -> file.startsWith(shaded) && !file.startsWith(shaded + "io/argosy/"))
                     .isNotEmpty()
                     .filteredOn(file -> named.stream().noneMatch(file::startsWith))
                     .isEmpty();
-            assertThat(text(jar, "META-INF/LICENSE")).contains("Apache License");
-            assertThat(text(jar, "META-INF/NOTICE.txt")).contains("The Netty Project");
+            assertThat(readEntryText(jar, "META-INF/LICENSE")).contains("Apache License");
+            assertThat(readEntryText(jar, "META-INF/NOTICE.txt")).contains("The Netty Project");
         }
     }
 
@@ -69,7 +69,7 @@ final class PackedJarsIT {
     @ValueSource(classes = {ArgosyClient.class, ArgosyCluster.class})
     void awsSdkIsNotPacked(Class<?> member) throws Exception {
         try (ZipFile jar = jarOf(member)) {
-            assertThat(files(jar)).isNotEmpty().noneMatch(file -> file.matches(".*(awssdk|archive/s3).*"));
+            assertThat(fileNamesIn(jar)).isNotEmpty().noneMatch(file -> file.matches(".*(awssdk|archive/s3).*"));
         }
     }
 
@@ -112,14 +112,14 @@ final class PackedJarsIT {
                 member.getProtectionDomain().getCodeSource().getLocation().toURI()));
     }
 
-    private static List<String> files(ZipFile jar) {
+    private static List<String> fileNamesIn(ZipFile jar) {
         return jar.stream()
                 .filter(entry -> !entry.isDirectory())
                 .map(ZipEntry::getName)
                 .toList();
     }
 
-    private static String text(ZipFile jar, String file) throws IOException {
+    private static String readEntryText(ZipFile jar, String file) throws IOException {
         try (InputStream in = jar.getInputStream(jar.getEntry(file))) {
             return new String(in.readAllBytes(), UTF_8);
         }

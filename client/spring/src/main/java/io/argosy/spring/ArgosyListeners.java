@@ -39,7 +39,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
 
     @Override
     public void afterSingletonsInstantiated() {
-        List<PushConsumer.Builder> all = scanner.consumers();
+        List<PushConsumer.Builder> all = scanner.consumerBuilders();
         synchronized (this) {
             consumerBuilders = all;
         }

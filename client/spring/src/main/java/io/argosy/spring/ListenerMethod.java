@@ -58,7 +58,8 @@ final class ListenerMethod implements MessageListener {
                     declared);
         }
         ReflectionUtils.makeAccessible(method);
-        this.argumentResolver = argument(new MethodParameter(declared, 0).withContainingClass(beanClass), converter);
+        this.argumentResolver =
+                argumentResolverFor(new MethodParameter(declared, 0).withContainingClass(beanClass), converter);
     }
 
     private static void validateSignature(Method method, Class<?> beanClass) {
@@ -79,7 +80,7 @@ final class ListenerMethod implements MessageListener {
         }
     }
 
-    private static Function<ReceivedMessage, Object> argument(
+    private static Function<ReceivedMessage, Object> argumentResolverFor(
             MethodParameter parameter, Supplier<MessageConverter> converter) {
         Class<?> type = parameter.getParameterType();
         if (type == MessageHeaders.class

@@ -53,7 +53,7 @@ record ListenerMethodScanner(
      *
      * @throws BeanInitializationException if a method is not a valid listener
      */
-    List<PushConsumer.Builder> consumers() {
+    List<PushConsumer.Builder> consumerBuilders() {
         List<PushConsumer.Builder> consumers = new ArrayList<>();
         for (String name : beans.getBeanNamesForType(Object.class)) {
             // Skip the target bean of a scoped proxy, because its listener methods are called through the proxy bean.
@@ -140,7 +140,7 @@ record ListenerMethodScanner(
             String concurrency = resolveExpression(listener.concurrency());
             PushConsumer.Builder consumer = client.pushConsumer(resolveExpression(listener.group()))
                     .subscribe(resolveExpression(listener.topic()), filter(listener))
-                    .concurrency(concurrency.isEmpty() ? defaults.concurrency() : threads(concurrency))
+                    .concurrency(concurrency.isEmpty() ? defaults.concurrency() : parseConcurrency(concurrency))
                     .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
                     .reportFailures(defaults.reportFailures())
                     .listener(new ListenerMethod(
@@ -171,7 +171,7 @@ record ListenerMethodScanner(
         return evaluated.toString().strip();
     }
 
-    private static int threads(String concurrency) {
+    private static int parseConcurrency(String concurrency) {
         if (!concurrency.matches("\\d{1,9}")) {
             throw new IllegalArgumentException("concurrency is a number of threads, not '" + concurrency + "'");
         }

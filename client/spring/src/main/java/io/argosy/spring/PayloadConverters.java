@@ -70,13 +70,13 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
                 type.getName(),
                 converter.getClass().getName()));
         return own.or(() -> JSON_LIBRARIES.stream()
-                        .flatMap(library -> json(library).stream())
+                        .flatMap(library -> jsonConverterFor(library).stream())
                         .findFirst())
-                .orElseThrow(() -> new IllegalArgumentException(needs + jsonAdvice()));
+                .orElseThrow(() -> new IllegalArgumentException(needs + jsonSetupHint()));
     }
 
     private Optional<MessageConverter> applicationConverter(String needs) {
-        List<String> names = names(MessageConverter.class);
+        List<String> names = beanNamesOf(MessageConverter.class);
         MessageConverter preferred =
                 beans.getBeanProvider(MessageConverter.class).getIfUnique();
         if (preferred != null
@@ -111,17 +111,17 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
                 : LIBRARY_PACKAGES.stream().anyMatch(beanMethod.getDeclaringClassName()::startsWith);
     }
 
-    private List<String> names(Class<?> type) {
+    private List<String> beanNamesOf(Class<?> type) {
         return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type))
                 .filter(name -> !ScopedProxyUtils.isScopedTarget(name))
                 .toList();
     }
 
-    private String jsonAdvice() {
+    private String jsonSetupHint() {
         ClassLoader loader = beans.getBeanClassLoader();
         return JSON_LIBRARIES.stream()
                 .filter(library -> ClassUtils.isPresent(library.mapperClass, loader))
-                .map(library -> names(ClassUtils.resolveClassName(library.mapperClass, loader)))
+                .map(library -> beanNamesOf(ClassUtils.resolveClassName(library.mapperClass, loader)))
                 .filter(mappers -> mappers.size() > 1)
                 .findFirst()
                 .map(mappers -> " or one JSON mapper, and there are the mappers " + String.join(", ", mappers)
@@ -129,7 +129,7 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
                 .orElse(": add spring-boot-starter-json for JSON, declare such a bean, or use a String or byte[]");
     }
 
-    private Optional<MessageConverter> json(JsonLibrary library) {
+    private Optional<MessageConverter> jsonConverterFor(JsonLibrary library) {
         ClassLoader loader = beans.getBeanClassLoader();
         if (!ClassUtils.isPresent(library.mapperClass, loader)
                 || !ClassUtils.isPresent(library.converterClass, loader)) {

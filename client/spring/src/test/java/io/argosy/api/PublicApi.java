@@ -32,11 +32,11 @@ final class PublicApi {
     private static final String RELOCATED_PREFIX = "io.argosy.shaded.test.";
 
     private static final Pattern ARGOSY_TYPE = Pattern.compile("io[./]argosy[./][\\w./$]+");
-    private static final String ABSTRACT = "abstract ";
+    private static final String ABSTRACT_MODIFIER = "abstract ";
 
     private PublicApi() {}
 
-    static Set<String> lines(Set<String> packages) throws IOException {
+    static Set<String> signatureLines(Set<String> packages) throws IOException {
         Set<String> lines = new TreeSet<>();
         for (String name : packages) {
             for (String line : describe(types(name))) {
@@ -69,7 +69,7 @@ final class PublicApi {
                     .filter(PublicApi::isVisible)
                     .forEach(each -> lines.add(type.getName() + " is a " + each.getName()));
             for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-                add(
+                addMemberSignature(
                         lines,
                         type,
                         constructor,
@@ -79,14 +79,14 @@ final class PublicApi {
                     from != null && from.getName().startsWith(type.getPackageName());
                     from = from.getSuperclass()) {
                 for (Method method : from.getDeclaredMethods()) {
-                    add(
+                    addMemberSignature(
                             lines,
                             type,
                             method,
                             method.getName() + descriptor(method.getReturnType(), method) + throwsClause(method));
                 }
                 for (Field field : from.getDeclaredFields()) {
-                    add(
+                    addMemberSignature(
                             lines,
                             type,
                             field,
@@ -106,10 +106,10 @@ final class PublicApi {
 
     /** Whether a program that implements the type must have this method. */
     static boolean isAbstractMethod(String line) {
-        return line.contains(" " + ABSTRACT);
+        return line.contains(" " + ABSTRACT_MODIFIER);
     }
 
-    private static void add(Set<String> lines, Class<?> type, Member member, String text) {
+    private static void addMemberSignature(Set<String> lines, Class<?> type, Member member, String text) {
         if (member.isSynthetic() && !(member instanceof Method method && method.isBridge())) {
             return;
         }
@@ -119,8 +119,8 @@ final class PublicApi {
             boolean missing = Modifier.isAbstract(modifiers)
                     && isExtensible(type)
                     && !(member instanceof Method element && element.getDefaultValue() != null);
-            lines.add(
-                    type.getName() + " " + (Modifier.isStatic(modifiers) ? "static " : missing ? ABSTRACT : "") + text);
+            lines.add(type.getName() + " "
+                    + (Modifier.isStatic(modifiers) ? "static " : missing ? ABSTRACT_MODIFIER : "") + text);
         }
     }
 

@@ -23,7 +23,7 @@ final class PublicApiTest {
     private static final Pattern TABLE_ROW = Pattern.compile("^\\| *`?(io\\.[\\w.]+)", Pattern.MULTILINE);
 
     private final Set<String> packages;
-    private final Set<String> current;
+    private final Set<String> currentSignatures;
     private final Set<String> baselineLines;
 
     PublicApiTest() throws IOException {
@@ -32,13 +32,15 @@ final class PublicApiTest {
                 .results()
                 .map(row -> row.group(1))
                 .collect(toSet());
-        current = PublicApi.lines(packages);
+        currentSignatures = PublicApi.signatureLines(packages);
         baselineLines = new TreeSet<>(Files.readAllLines(BASELINE_FILE));
     }
 
     @Test
     void noPublicApiMemberIsRemovedOrChanged() {
-        assertThat(baselineLines).filteredOn(line -> !current.contains(line)).isEmpty();
+        assertThat(baselineLines)
+                .filteredOn(line -> !currentSignatures.contains(line))
+                .isEmpty();
     }
 
     @Test
@@ -48,7 +50,7 @@ final class PublicApiTest {
 
     @Test
     void onlyTheEmbeddedClusterExposesInternalTypes() {
-        assertThat(current)
+        assertThat(currentSignatures)
                 .filteredOn(line -> !line.startsWith("io.argosy.embedded."))
                 .noneMatch(line -> line.contains(PublicApi.INTERNAL_PLACEHOLDER));
     }
@@ -57,7 +59,7 @@ final class PublicApiTest {
     void documentationListsExactlyThePublicApiPackages() throws IOException {
         if ("write".equals(System.getProperty("argosy.golden"))
                 && newRequiredMethods().isEmpty()) {
-            baselineLines.addAll(current);
+            baselineLines.addAll(currentSignatures);
             Files.write(BASELINE_FILE, baselineLines);
         }
 
@@ -68,7 +70,7 @@ final class PublicApiTest {
     }
 
     private Set<String> newRequiredMethods() {
-        return current.stream()
+        return currentSignatures.stream()
                 .filter(line -> PublicApi.isAbstractMethod(line) && !baselineLines.contains(line))
                 .filter(line -> baselineLines.contains(typeOf(line) + " can be extended"))
                 .collect(toSet());

@@ -106,19 +106,19 @@ final class EnvironmentTest {
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("required"));
     }
 
-    private static Stream<String> variables(String prefix, Class<?> type) {
+    private static Stream<String> environmentVariableNames(String prefix, Class<?> type) {
         Stream<RecordComponent> nested = type.isRecord() ? Stream.of(type.getRecordComponents()) : Stream.empty();
         return Stream.concat(
                 Stream.of(prefix),
-                nested.flatMap(component ->
-                        variables(prefix + "_" + component.getName().toUpperCase(Locale.ROOT), component.getType())));
+                nested.flatMap(component -> environmentVariableNames(
+                        prefix + "_" + component.getName().toUpperCase(Locale.ROOT), component.getType())));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ${UNDEFINED:}"})
     void everyBlankOptionalSettingHasItsDefault(String blank) {
         Map<String, Object> all = new HashMap<>();
-        variables("ARGOSY", ArgosyProperties.class).forEach(name -> all.put(name, blank));
+        environmentVariableNames("ARGOSY", ArgosyProperties.class).forEach(name -> all.put(name, blank));
         ArgosyProperties defaults = new Binder(List.of()).bindOrCreate("argosy", ArgosyProperties.class);
 
         withEnvironment(all)

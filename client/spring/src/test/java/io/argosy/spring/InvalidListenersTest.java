@@ -134,7 +134,7 @@ final class InvalidListenersTest {
                 ArgosyClient client = server.client()) {
             return new ListenerMethodScanner(
                             beans, new StandardEnvironment(), client, new ArgosyProperties.Listener(true, 1, true))
-                    .consumers();
+                    .consumerBuilders();
         }
     }
 

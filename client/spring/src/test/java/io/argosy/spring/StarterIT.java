@@ -65,7 +65,7 @@ final class StarterIT {
     }
 
     /** All of a topic go to one queue, so a later one is not handed out before an earlier one. */
-    private static Message.Builder text(String topic, String body) {
+    private static Message.Builder textMessage(String topic, String body) {
         return Message.builder(topic, body.getBytes(UTF_8)).queueIndex(0);
     }
 
@@ -101,8 +101,8 @@ final class StarterIT {
 
     @Test
     void listenerReceivesItsTagsAndSendAndConsumeAreMetered() {
-        producer.send(text("orders", "unwanted").tag("seen").build());
-        producer.send(text("orders", "订单").tag("paid").build());
+        producer.send(textMessage("orders", "unwanted").tag("seen").build());
+        producer.send(textMessage("orders", "订单").tag("paid").build());
 
         MeterRegistry meters = shopContext.getBean(MeterRegistry.class);
         eventually().untilAsserted(() -> assertThat(notes.received).contains("订单"));
@@ -124,10 +124,14 @@ final class StarterIT {
     @Test
     void listenerReceivesJsonAsTheApplicationsTypes() {
         String lamps = "[{\"name\": \"lamp\", \"count\": 2}]";
-        producer.send(
-                text("carts", lamps).keys("abroad").property("country", "DE").build());
-        producer.send(
-                text("carts", lamps).keys("4711").property("country", "CN").build());
+        producer.send(textMessage("carts", lamps)
+                .keys("abroad")
+                .property("country", "DE")
+                .build());
+        producer.send(textMessage("carts", lamps)
+                .keys("4711")
+                .property("country", "CN")
+                .build());
 
         eventually()
                 .untilAsserted(() -> assertThat(notes.received).contains(new Shop.Item("lamp", 2), List.of("4711")));
@@ -163,7 +167,7 @@ final class StarterIT {
         shopContext.getBean(ArgosyListeners.class).start();
 
         List.of("exception", "error", "failure", "fine")
-                .forEach(body -> producer.send(text("parcels", body).build()));
+                .forEach(body -> producer.send(textMessage("parcels", body).build()));
 
         awaitConsumed(admin, "shipping");
         assertThat(admin.deadLetters("shipping", 10))
@@ -180,7 +184,7 @@ final class StarterIT {
 
     @Test
     void listenerIsCalledThroughItsProxy() {
-        producer.send(text("refunds", "one").build());
+        producer.send(textMessage("refunds", "one").build());
 
         eventually().untilAsserted(() -> assertThat(notes.received).containsSubsequence("advice of refund", "refunds"));
     }
@@ -223,14 +227,14 @@ final class StarterIT {
         void work(String body) {
             began.complete(true);
             eventually().until(() -> !listeners.isRunning());
-            producer.sendOneWay(text("late", body).build());
+            producer.sendOneWay(textMessage("late", body).build());
         }
     }
 
     @Test
     void listenerFinishesAtShutdownAndItsSendsAreStored(ArgosyCluster cluster, ArgosyClient client) {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
-        producer.send(text("slow", "last words").build());
+        producer.send(textMessage("slow", "last words").build());
 
         MINIMAL_RUNNER
                 .withBean(CompletableFuture.class, () -> began)
@@ -241,16 +245,16 @@ final class StarterIT {
                     assertThat(listeners.isRunning()).isFalse();
                     listeners.start();
                     began.join();
-                    assertThat(keepAliveThreads()).isEqualTo(2);
+                    assertThat(keepAliveThreadCount()).isEqualTo(2);
                 });
 
         assertThat(cluster.bodies("late")).containsExactly("last words");
         assertThat(client.admin().describeGroup("slow").orElseThrow().lag()).isZero();
-        eventually().until(() -> keepAliveThreads() == 1);
+        eventually().until(() -> keepAliveThreadCount() == 1);
     }
 
     /** Threads that keep the process alive, one for each application. */
-    private static long keepAliveThreads() {
+    private static long keepAliveThreadCount() {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().equals("argosy-listeners") && !thread.isDaemon())
                 .count();

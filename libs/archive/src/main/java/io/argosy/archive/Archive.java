@@ -63,7 +63,7 @@ public final class Archive {
     }
 
     /** Returns the names of the broker groups that have a timeline in a store. */
-    public static List<String> groups(ObjectStore store) throws IOException {
+    public static List<String> listBrokerGroups(ObjectStore store) throws IOException {
         List<String> groups = new ArrayList<>();
         for (String name : store.listDirectories("")) {
             if (GROUP_DIRECTORY.matcher(name).matches()
@@ -182,7 +182,7 @@ public final class Archive {
                 Optional.empty(),
                 Optional.empty(),
                 OptionalLong.empty());
-        return create(id, owner, JournalRecord.first(start, 0, catalog));
+        return createTimeline(id, owner, JournalRecord.first(start, 0, catalog));
     }
 
     /**
@@ -206,16 +206,19 @@ public final class Archive {
                     + (head.seal().isEmpty() ? "sealed." : "restorable at entry " + forkIndex + "."));
         }
         JournalSection section = head.sectionOf(forkIndex);
-        JournalRecord lastRecord =
-                parent.journal().forSection(section).search(section, last -> last.index() >= forkIndex);
+        JournalRecord lastRecord = parent.journal()
+                .forSection(section)
+                .findFirstMatchingRecord(section, last -> last.index() >= forkIndex);
         List<JournalSection> ancestors =
                 new ArrayList<>(head.sections().subList(0, head.sections().indexOf(section)));
-        ancestors.add(new JournalSection(section.timeline(), section.firstRecord(), lastRecord.number(), forkIndex));
+        ancestors.add(
+                new JournalSection(section.timeline(), section.firstRecordNumber(), lastRecord.number(), forkIndex));
 
-        Optional<Catalog.UserTable> users = copyUsers(parent, id, forkIndex);
+        Optional<Catalog.UserTable> users = copyUserTable(parent, id, forkIndex);
         Catalog catalog = new Catalog(
                 new Catalog.Origin(owner, nowMillis, Optional.of(new ForkPoint(parentId, forkIndex))),
-                new Catalog.Retained(head.start(), head.catalog().retained().chunkBytesBefore(), ancestors, 1),
+                new Catalog.Retained(
+                        head.start(), head.catalog().retained().cumulativeChunkBytesAtStart(), ancestors, 1),
                 head.gaps().stream()
                         .filter(gap -> gap.resumeAfter().index() <= forkIndex)
                         .toList(),
@@ -229,18 +232,18 @@ public final class Archive {
         // content a restore replaces.
         LogPosition fork = parent.positionAt(forkIndex);
         LogPosition last = new LogPosition(forkIndex, fork.term(), fork.timeMillis(), 0);
-        return create(id, owner, JournalRecord.first(last, lastRecord.chunkBytes(), catalog));
+        return createTimeline(id, owner, JournalRecord.first(last, lastRecord.cumulativeChunkBytes(), catalog));
     }
 
-    private Optional<Catalog.UserTable> copyUsers(Timeline parent, UUID child, long forkIndex) throws IOException {
+    private Optional<Catalog.UserTable> copyUserTable(Timeline parent, UUID child, long forkIndex) throws IOException {
         Optional<ByteBuffer> table;
         try {
-            table = parent.newestUsers();
+            table = parent.newestUserTable();
         } catch (DamagedObjectException e) {
             // The damage must not prevent the child's backup. Its writer stores the current users first.
             return Optional.empty();
         }
-        String prefix = journal(child).layout().prefix(TimelineLayout.USERS, forkIndex);
+        String prefix = journal(child).layout().prefix(TimelineLayout.USERS_DIRECTORY, forkIndex);
         return table.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Catalog.UserTable(forkIndex, store.put(prefix, List.of(table.get()))));
@@ -262,7 +265,7 @@ public final class Archive {
      *
      * @return the newest state of the timeline, in which the caller must check the mark and the seal
      */
-    public JournalHead sealAtMark(HandOverMark mark, Seal seal) throws IOException {
+    public JournalHead sealIfHandOverActive(HandOverMark mark, Seal seal) throws IOException {
         return append(
                 mark.timeline(),
                 writer -> mark.isActiveIn(writer.head()) ? writer.commitSeal(seal) : CommitResult.REJECTED);
@@ -275,7 +278,7 @@ public final class Archive {
      * @return the newest state of the timeline; if it is sealed, the withdrawal has failed
      */
     public JournalHead withdrawHandOverMark(UUID id, long nowMillis) throws IOException {
-        return append(id, writer -> writer.commitMarkWithdrawal(nowMillis));
+        return append(id, writer -> writer.commitHandOverCancellation(nowMillis));
     }
 
     private interface Commit {
@@ -287,10 +290,10 @@ public final class Archive {
         JournalWriter writer = new JournalWriter(requireTimeline(id));
         // First check that the store refuses to overwrite objects. Otherwise the timeline's current writer could
         // replace the new record.
-        requireOverwriteRejected(journal(id).create(writer.head().record()));
+        requireOverwriteRejected(journal(id).tryCreateRecord(writer.head().record()));
         for (int attempt = 0; attempt < APPEND_ATTEMPTS_MAX; attempt++) {
             if (commit.run(writer) != CommitResult.CONFLICT) {
-                journal(id).moveMarkerTo(writer.head().number());
+                journal(id).moveHeadMarkerTo(writer.head().recordNumber());
                 return writer.head();
             }
         }
@@ -319,7 +322,7 @@ public final class Archive {
             for (int i = heads.size() - 1; i >= 0; i--) {
                 UUID id = heads.get(i).timeline();
                 if (!needed.contains(id)) {
-                    store.create(journal(id).layout().expiredMarker(), ByteBuffer.allocate(0));
+                    store.create(journal(id).layout().expiredMarkerKey(), ByteBuffer.allocate(0));
                 }
             }
         }
@@ -347,8 +350,8 @@ public final class Archive {
      *
      * @param suspect selects further chunks and checkpoint pieces to download, by key
      */
-    public VerificationReport verifyForWriter(UUID id, Predicate<String> suspect, VerificationProgress progress)
-            throws IOException {
+    public VerificationReport verifyTimelineWithInheritedObjects(
+            UUID id, Predicate<String> suspect, VerificationProgress progress) throws IOException {
         return new ArchiveVerifier(false, Optional.of(suspect), progress).verify(List.of(journal(id)));
     }
 
@@ -358,33 +361,33 @@ public final class Archive {
      *
      * @throws ArchiveException if the store allows an existing object to be overwritten
      */
-    public void writeProbe(UUID id) throws IOException {
+    public void writeProbeObject(UUID id) throws IOException {
         store.create(probeKey(id), ByteBuffer.allocate(0));
         requireOverwriteRejected(store.create(probeKey(id), ByteBuffer.allocate(0)));
     }
 
     /**
-     * Returns whether the store contains the test object that {@link #writeProbe} wrote with this ID.
+     * Returns whether the store contains the test object that {@link #writeProbeObject} wrote with this ID.
      *
      * @throws MissingKeyException if that object was written with an encryption key that is not configured here
      */
-    public boolean hasProbe(UUID id) throws IOException {
+    public boolean hasProbeObject(UUID id) throws IOException {
         return store.find(probeKey(id)).isPresent();
     }
 
-    public void deleteProbe(UUID id) throws IOException {
+    public void deleteProbeObject(UUID id) throws IOException {
         store.delete(probeKey(id));
     }
 
-    private JournalWriter create(UUID id, TimelineOwner owner, JournalRecord first) throws IOException {
+    private JournalWriter createTimeline(UUID id, TimelineOwner owner, JournalRecord first) throws IOException {
         Journal journal = journal(id);
         journal.writeHeadMarker(0);
-        journal.create(first);
+        journal.tryCreateRecord(first);
         // Another writer may have created the first journal record before this one, so read back what is stored.
         JournalWriter writer = resumeWriter(id, owner)
                 .orElseThrow(() -> new IOException("the store does not return the new backup timeline " + id));
-        requireOverwriteRejected(journal.create(writer.head().record()));
-        journal.moveMarkerTo(writer.head().number());
+        requireOverwriteRejected(journal.tryCreateRecord(writer.head().record()));
+        journal.moveHeadMarkerTo(writer.head().recordNumber());
         return writer;
     }
 

@@ -29,7 +29,7 @@ public final class ArchiveKeys {
     /** Writes and reads only unencrypted objects. */
     public static final ArchiveKeys NONE = new ArchiveKeys(List.of(Key.UNENCRYPTED));
 
-    private static final String UNENCRYPTED_LINE = "unencrypted";
+    private static final String ALLOW_UNENCRYPTED_LINE = "unencrypted";
     private static final int KEY_BYTES = 32;
     private static final int FILE_BYTES_MAX = 64 << 10;
 
@@ -66,7 +66,7 @@ public final class ArchiveKeys {
                 text.replace("\uFEFF", "").lines().map(String::strip).toList();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
-            if (line.equals(UNENCRYPTED_LINE)) {
+            if (line.equals(ALLOW_UNENCRYPTED_LINE)) {
                 keys.add(Key.UNENCRYPTED);
             } else if (line.matches("\\p{XDigit}{64}")) {
                 keys.add(new Key(HexFormat.of().parseHex(line)));
@@ -87,10 +87,10 @@ public final class ArchiveKeys {
 
     /** Returns the public ID of the key that encrypts new objects, as error messages print it. */
     public String newestKeyId() {
-        return HexFormat.of().toHexDigits(newest().id);
+        return HexFormat.of().toHexDigits(newestKey().id);
     }
 
-    Key newest() {
+    Key newestKey() {
         return keys.get(0);
     }
 
@@ -103,7 +103,8 @@ public final class ArchiveKeys {
         String object = "The backup object " + objectKey;
         if (id == Key.UNENCRYPTED.id) {
             throw new MissingKeyException(object + " is not encrypted, but a key file is configured. If the backup"
-                    + " began without encryption, add the line '" + UNENCRYPTED_LINE + "' to the end of the key file.");
+                    + " began without encryption, add the line '" + ALLOW_UNENCRYPTED_LINE
+                    + "' to the end of the key file.");
         }
         throw new MissingKeyException(object + " is encrypted with the key "
                 + HexFormat.of().toHexDigits(id)

@@ -29,7 +29,7 @@ public final class ArchiveScrubber {
         /** Returns the entries of the chunk; empty if the writer no longer has all of them. */
         Optional<ChunkBuilder> entries(ChunkRef chunk);
 
-        Optional<ByteBuffer> users();
+        Optional<ByteBuffer> userTable();
     }
 
     /**
@@ -62,11 +62,11 @@ public final class ArchiveScrubber {
 
     /** Returns whether a pass is unfinished, or the next one is due. Does not block. */
     public boolean isDue(long nowMillis) {
-        return position.record() > 0 || Math.abs(nowMillis - position.startedMillis()) >= PASS_INTERVAL_MILLIS;
+        return position.recordNumber() > 0 || Math.abs(nowMillis - position.startedMillis()) >= PASS_INTERVAL_MILLIS;
     }
 
     public void savePosition() throws IOException {
-        requireJournal();
+        requireJournalInStore();
         position.save(journal);
     }
 
@@ -74,15 +74,15 @@ public final class ArchiveScrubber {
     public Step scrubNext(long nowMillis) throws IOException {
         JournalHead head = timeline.head();
         Step step = new Step(0, Optional.empty(), false);
-        if (position.record() == 0) {
+        if (position.recordNumber() == 0) {
             Optional<Catalog.UserTable> users = head.catalog().users();
             if (users.isPresent()) {
-                step = check(new Target(
+                step = verifyObject(new Target(
                         users.get().object(),
                         now -> now.catalog().users().equals(users),
-                        () -> originals.users().map(List::of)));
+                        () -> originals.userTable().map(List::of)));
             }
-            position = new ScrubPosition(nowMillis, head.timeline(), head.number(), 0);
+            position = new ScrubPosition(nowMillis, head.timeline(), head.recordNumber(), 0);
             return step;
         }
         Optional<JournalSection> section = currentSection(head);
@@ -90,12 +90,12 @@ public final class ArchiveScrubber {
             try {
                 targets = Optional.of(section.isEmpty() ? List.of() : targetsOf(head, section.get()));
             } catch (DamagedObjectException e) {
-                requireJournal();
-                step = new Step(0, currentSection(storedHead()).map(live -> e), false);
+                requireJournalInStore();
+                step = new Step(0, currentSection(storedJournalHead()).map(live -> e), false);
                 targets = Optional.of(List.of());
             }
         } else {
-            step = check(targets.get().get(position.checkedObjects()));
+            step = verifyObject(targets.get().get(position.checkedObjects()));
             position = position.nextObject();
         }
         if (position.checkedObjects() >= targets.orElseThrow().size()) {
@@ -109,32 +109,32 @@ public final class ArchiveScrubber {
     /** Returns the section of the current record; empty if that record has expired, and so have all older ones. */
     private Optional<JournalSection> currentSection(JournalHead head) {
         return head.sections().stream()
-                .filter(section ->
-                        section.timeline().equals(position.timeline()) && section.firstRecord() <= position.record())
+                .filter(section -> section.timeline().equals(position.timeline())
+                        && section.firstRecordNumber() <= position.recordNumber())
                 .findFirst();
     }
 
     private ScrubPosition precedingRecord(JournalHead head, JournalSection section) {
-        if (position.record() > section.firstRecord()) {
-            return position.withRecord(section.timeline(), position.record() - 1);
+        if (position.recordNumber() > section.firstRecordNumber()) {
+            return position.withRecord(section.timeline(), position.recordNumber() - 1);
         }
         int place = head.sections().indexOf(section);
         if (place == 0) {
             return position.withRecord(head.timeline(), 0);
         }
         JournalSection parent = head.sections().get(place - 1);
-        return position.withRecord(parent.timeline(), parent.lastRecord());
+        return position.withRecord(parent.timeline(), parent.lastRecordNumber());
     }
 
     /** Returns the chunks of the current record, and the objects of the checkpoints at their entries. */
     private List<Target> targetsOf(JournalHead head, JournalSection section) throws IOException {
-        JournalRecord record = journal.forSection(section).read(position.record());
+        JournalRecord record = journal.forSection(section).read(position.recordNumber());
         List<Target> found = new ArrayList<>();
         for (ChunkRef chunk : record.chunks()) {
-            if (chunk.previous().index() < section.lastIndex()) {
+            if (chunk.previousPosition().index() < section.lastIndex()) {
                 found.add(new Target(
                         chunk.object(),
-                        now -> chunk.last().index() > now.start().index(),
+                        now -> chunk.lastPosition().index() > now.start().index(),
                         () -> originals
                                 .entries(chunk)
                                 .map(entries -> entries.build().encode())));
@@ -144,7 +144,7 @@ public final class ArchiveScrubber {
         for (int i = 0; i < checkpoints.size(); i++) {
             Checkpoint checkpoint = checkpoints.get(i);
             if (record.start().index() < checkpoint.index()
-                    && checkpoint.index() <= Math.min(record.last().index(), section.lastIndex())) {
+                    && checkpoint.index() <= Math.min(record.lastPosition().index(), section.lastIndex())) {
                 // A shared piece is checked only with the oldest checkpoint that uses it.
                 Set<ObjectRef> objects = objectsOf(checkpoint);
                 objects.removeAll(i == 0 ? Set.of() : objectsOf(checkpoints.get(i - 1)));
@@ -165,15 +165,15 @@ public final class ArchiveScrubber {
         }
     }
 
-    private Step check(Target target) throws IOException {
+    private Step verifyObject(Target target) throws IOException {
         long bytes = target.object.storedBytes();
         try {
             journal.store().read(target.object);
             return new Step(bytes, Optional.empty(), false);
         } catch (DamagedObjectException damage) {
-            requireJournal();
+            requireJournalInStore();
             // A sealed timeline belongs to its successor, which may be reading the object.
-            JournalHead stored = storedHead();
+            JournalHead stored = storedJournalHead();
             return stored.seal().isEmpty() && target.isLive.test(stored)
                     ? repair(target, damage)
                     : new Step(bytes, Optional.empty(), false);
@@ -198,15 +198,15 @@ public final class ArchiveScrubber {
     }
 
     /** Reads the newest state without changing the writer's, which must check the records of other writers itself. */
-    private JournalHead storedHead() throws IOException {
+    private JournalHead storedJournalHead() throws IOException {
         return journal.readHead(Optional.of(timeline.head())).orElseThrow();
     }
 
     /** Keeps an emptied or unmounted store from being reported as damaged and written to. */
-    private void requireJournal() throws IOException {
-        long number = timeline.head().number();
+    private void requireJournalInStore() throws IOException {
+        long number = timeline.head().recordNumber();
         if (!journal.hasRecord(number)) {
-            throw new LostJournalException(journal.layout().record(number));
+            throw new LostJournalException(journal.layout().journalRecordKey(number));
         }
     }
 }

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  */
 final class ArchiveVerifier {
 
-    private final boolean readContents;
+    private final boolean verifiesContents;
 
     /** If present, the pieces of the newest checkpoint and the objects with these keys are always downloaded. */
     private final Optional<Predicate<String>> suspectKeys;
@@ -29,10 +29,10 @@ final class ArchiveVerifier {
     /** The problems found, by object key. An object that several timelines share is thus reported only once. */
     private final Map<String, VerificationReport.Problem> problems = new LinkedHashMap<>();
 
-    private long unlistedProblems;
+    private long omittedProblemCount;
 
-    ArchiveVerifier(boolean readContents, Optional<Predicate<String>> suspectKeys, VerificationProgress progress) {
-        this.readContents = readContents;
+    ArchiveVerifier(boolean verifiesContents, Optional<Predicate<String>> suspectKeys, VerificationProgress progress) {
+        this.verifiesContents = verifiesContents;
         this.suspectKeys = suspectKeys;
         this.progress = progress;
     }
@@ -49,7 +49,7 @@ final class ArchiveVerifier {
                     timelines.add(new TimelineCheck(new Timeline(journal, head.get())).run());
                 }
             } catch (DamagedObjectException e) {
-                report(e, "the whole timeline " + journal.layout().timeline());
+                reportCorruption(e, "the whole timeline " + journal.layout().timeline());
             } catch (ExpiredTimelineException e) {
                 // The timeline was deleted during the check, so it is no longer part of the backup.
                 problems.keySet()
@@ -57,18 +57,18 @@ final class ArchiveVerifier {
             }
         }
         timelines.sort(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
-        return new VerificationReport(timelines, List.copyOf(problems.values()), problems.size() + unlistedProblems);
+        return new VerificationReport(timelines, List.copyOf(problems.values()), problems.size() + omittedProblemCount);
     }
 
-    private void report(DamagedObjectException damage, String affects) {
+    private void reportCorruption(DamagedObjectException damage, String affects) {
         if (problems.size() < VerificationReport.PROBLEMS_MAX) {
             problems.putIfAbsent(damage.key(), new VerificationReport.Problem(damage.key(), damage.problem(), affects));
         } else if (!problems.containsKey(damage.key())) {
-            unlistedProblems++;
+            omittedProblemCount++;
         }
     }
 
-    private static String describe(LogPosition previous, LogPosition last) {
+    private static String describeEntryRange(LogPosition previous, LogPosition last) {
         return "entries " + (previous.index() + 1) + " to " + last.index() + ", from " + previous.time() + " to "
                 + last.time();
     }
@@ -83,7 +83,7 @@ final class ArchiveVerifier {
         /** The ranges of log entries that cannot be restored, because a backup object is damaged or missing. */
         private final List<Gap> lostRanges = new ArrayList<>();
 
-        private final Map<String, Long> pieceSizes = new HashMap<>();
+        private final Map<String, Long> checkpointPieceSizes = new HashMap<>();
         private final Set<String> listedDirectories = new HashSet<>();
         private final Map<String, Optional<DamagedObjectException>> checkedPieces = new HashMap<>();
         private long doneSteps;
@@ -95,7 +95,7 @@ final class ArchiveVerifier {
             this.store = timeline.journal().store();
             this.totalSteps = head.checkpoints().size()
                     + head.sections().stream()
-                            .mapToLong(section -> section.lastRecord() - section.firstRecord() + 1)
+                            .mapToLong(section -> section.lastRecordNumber() - section.firstRecordNumber() + 1)
                             .sum();
         }
 
@@ -114,9 +114,9 @@ final class ArchiveVerifier {
                 progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
             try {
-                objectCount += timeline.newestUsers().isPresent() ? 1 : 0;
+                objectCount += timeline.newestUserTable().isPresent() ? 1 : 0;
             } catch (DamagedObjectException e) {
-                report(e, "the newest user table");
+                reportCorruption(e, "the newest user table");
             }
             lostRanges.addAll(head.gaps());
             List<RestorablePeriod> periods = head.restorablePeriods(intact, lostRanges).stream()
@@ -134,16 +134,16 @@ final class ArchiveVerifier {
             // concurrent directory listing can miss both.
             if (markers.isEmpty()
                     && journal.headMarkerNumbers().isEmpty()
-                    && timeline.refresh().number() == head.number()) {
-                String key = journal.layout().headMarker(head.number());
-                report(new DamagedObjectException(key, DamagedObjectException.MISSING), affects);
+                    && timeline.refresh().recordNumber() == head.recordNumber()) {
+                String key = journal.layout().headMarkerKey(head.recordNumber());
+                reportCorruption(new DamagedObjectException(key, DamagedObjectException.MISSING_OBJECT_TEXT), affects);
             }
             for (long number : markers) {
                 try {
                     objectCount +=
-                            store.find(journal.layout().headMarker(number)).isPresent() ? 1 : 0;
+                            store.find(journal.layout().headMarkerKey(number)).isPresent() ? 1 : 0;
                 } catch (DamagedObjectException e) {
-                    report(e, affects);
+                    reportCorruption(e, affects);
                 }
             }
         }
@@ -154,11 +154,11 @@ final class ArchiveVerifier {
          */
         private LogPosition checkSection(JournalSection section, LogPosition start) throws IOException {
             Journal journal = timeline.journal().forSection(section);
-            VerifiedStore.Listing chunks = store.list(journal.layout().directory(TimelineLayout.LOG));
+            VerifiedStore.Listing chunks = store.list(journal.layout().directory(TimelineLayout.LOG_DIRECTORY));
             LogPosition position = start;
             Optional<JournalRecord> previous = Optional.empty();
             List<DamagedObjectException> damagedRecords = new ArrayList<>();
-            for (long number = section.firstRecord(); number <= section.lastRecord(); number++) {
+            for (long number = section.firstRecordNumber(); number <= section.lastRecordNumber(); number++) {
                 Optional<JournalRecord> record = Optional.empty();
                 try {
                     JournalRecord read = journal.read(number);
@@ -170,24 +170,24 @@ final class ArchiveVerifier {
                     if (damagedRecords.size() < VerificationReport.PROBLEMS_MAX) {
                         damagedRecords.add(e);
                     } else {
-                        unlistedProblems += isLive(section, number) ? 1 : 0;
+                        omittedProblemCount += isLive(section, number) ? 1 : 0;
                     }
                 }
                 if (record.isPresent()) {
                     reportCorruptRecords(
                             damagedRecords, section, position, record.get().start());
                     for (ChunkRef chunk : record.get().chunks()) {
-                        if (chunk.previous().index() < section.lastIndex()) {
+                        if (chunk.previousPosition().index() < section.lastIndex()) {
                             checkChunk(chunk, chunks, section);
                         }
                     }
-                    position = clampToSection(record.get().last(), section);
+                    position = clampToSection(record.get().lastPosition(), section);
                 }
                 previous = record;
                 objectCount++;
                 progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
-            reportCorruptRecords(damagedRecords, section, position, head.last());
+            reportCorruptRecords(damagedRecords, section, position, head.lastPosition());
             return position;
         }
 
@@ -208,10 +208,10 @@ final class ArchiveVerifier {
             recordLostRange(before, last);
             for (DamagedObjectException damage : damaged) {
                 if (isLive(section, TimelineLayout.numberOf(damage.key()).orElseThrow())) {
-                    report(
+                    reportCorruption(
                             damage,
                             last.index() > before.index()
-                                    ? describe(before, last)
+                                    ? describeEntryRange(before, last)
                                     : "the journal at entry " + before.index() + ", " + before.time());
                 }
             }
@@ -220,7 +220,7 @@ final class ArchiveVerifier {
 
         private boolean isLive(JournalSection section, long number) {
             return timeline.head().sections().stream()
-                    .anyMatch(now -> now.timeline().equals(section.timeline()) && number >= now.firstRecord());
+                    .anyMatch(now -> now.timeline().equals(section.timeline()) && number >= now.firstRecordNumber());
         }
 
         private void checkChunk(ChunkRef chunk, VerifiedStore.Listing listing, JournalSection section)
@@ -228,7 +228,7 @@ final class ArchiveVerifier {
             objectCount++;
             String key = chunk.object().key();
             try {
-                if (readContents
+                if (verifiesContents
                         || suspectKeys.filter(suspect -> suspect.test(key)).isPresent()) {
                     timeline.readChunk(chunk);
                     return;
@@ -243,10 +243,11 @@ final class ArchiveVerifier {
                         chunk.object(),
                         listing.peek().filter(next -> next.key().equals(key)).map(ObjectStore.ListedObject::sizeBytes));
             } catch (DamagedObjectException e) {
-                recordLostRange(chunk.previous(), clampToSection(chunk.last(), section));
-                if (chunk.last().index() > timeline.head().start().index()
-                        && chunk.last().index() > timeline.refresh().start().index()) {
-                    report(e, describe(chunk.previous(), chunk.last()));
+                recordLostRange(chunk.previousPosition(), clampToSection(chunk.lastPosition(), section));
+                if (chunk.lastPosition().index() > timeline.head().start().index()
+                        && chunk.lastPosition().index()
+                                > timeline.refresh().start().index()) {
+                    reportCorruption(e, describeEntryRange(chunk.previousPosition(), chunk.lastPosition()));
                 }
             }
         }
@@ -254,7 +255,7 @@ final class ArchiveVerifier {
         /** Selects, by key, the checkpoint pieces whose hash is checked, and not only their size. */
         private Predicate<String> piecesToDownload() throws IOException {
             if (suspectKeys.isEmpty() || head.checkpoints().isEmpty()) {
-                return key -> readContents;
+                return key -> verifiesContents;
             }
             Checkpoint newest = head.checkpoints().get(head.checkpoints().size() - 1);
             Set<String> reusable = new HashSet<>();
@@ -273,7 +274,7 @@ final class ArchiveVerifier {
             try {
                 for (ObjectRef piece :
                         CheckpointManifest.read(store, checkpoint).pieces()) {
-                    checkPiece(piece, download.test(piece.key())).ifPresent(damaged::add);
+                    verifyCheckpointPiece(piece, download.test(piece.key())).ifPresent(damaged::add);
                 }
             } catch (DamagedObjectException e) {
                 damaged.add(e);
@@ -281,12 +282,13 @@ final class ArchiveVerifier {
             if (!damaged.isEmpty() && timeline.refresh().checkpoints().contains(checkpoint)) {
                 String affects = "the checkpoint at entry " + checkpoint.index() + ", "
                         + checkpoint.position().time();
-                damaged.forEach(damage -> report(damage, affects));
+                damaged.forEach(damage -> reportCorruption(damage, affects));
             }
             return damaged.isEmpty();
         }
 
-        private Optional<DamagedObjectException> checkPiece(ObjectRef piece, boolean download) throws IOException {
+        private Optional<DamagedObjectException> verifyCheckpointPiece(ObjectRef piece, boolean download)
+                throws IOException {
             Optional<DamagedObjectException> damage = checkedPieces.get(piece.key());
             if (damage != null) {
                 return damage;
@@ -311,15 +313,15 @@ final class ArchiveVerifier {
             if (listedDirectories.add(directory)) {
                 VerifiedStore.Listing listing = store.list(directory);
                 for (var object = listing.next(); object.isPresent(); object = listing.next()) {
-                    pieceSizes.put(object.get().key(), object.get().sizeBytes());
+                    checkpointPieceSizes.put(object.get().key(), object.get().sizeBytes());
                 }
             }
-            return Optional.ofNullable(pieceSizes.get(key));
+            return Optional.ofNullable(checkpointPieceSizes.get(key));
         }
 
         private void checkSize(ObjectRef object, Optional<Long> listedBytes) throws DamagedObjectException {
             if (listedBytes.isEmpty()) {
-                throw new DamagedObjectException(object.key(), DamagedObjectException.MISSING);
+                throw new DamagedObjectException(object.key(), DamagedObjectException.MISSING_OBJECT_TEXT);
             }
             if (listedBytes.get() != object.storedBytes()) {
                 throw Envelope.sizeMismatch(object.key(), listedBytes.get(), object.storedBytes());
@@ -335,7 +337,7 @@ final class ArchiveVerifier {
             if (newest >= 0
                     && (lostRanges.get(newest).resumeAfter().index() >= previous.index()
                             || newest >= VerificationReport.PROBLEMS_MAX)) {
-                lostRanges.set(newest, new Gap(lostRanges.get(newest).last(), last));
+                lostRanges.set(newest, new Gap(lostRanges.get(newest).lastBeforeGap(), last));
             } else {
                 // End the restorable period 1 ms before the last readable entry. A restore to exactly that entry's time
                 // would need the next entry, which may have the same time but is unreadable.

@@ -11,11 +11,11 @@ import java.nio.ByteBuffer;
  */
 public record ArchivedEntry(long index, long term, byte type, long timeMillis, int payloadCrc, ByteBuffer payload) {
 
-    private static final byte LOST_TYPE = -1;
+    private static final byte LOST_ENTRY_TYPE = -1;
 
     /** Returns a stand-in for an unreadable entry, with the term and the time of the given position. */
     static ArchivedEntry lostPlaceholder(long index, LogPosition known) {
-        return new ArchivedEntry(index, known.term(), LOST_TYPE, known.timeMillis(), 0, ByteBuffer.allocate(0));
+        return new ArchivedEntry(index, known.term(), LOST_ENTRY_TYPE, known.timeMillis(), 0, ByteBuffer.allocate(0));
     }
 
     /**
@@ -23,7 +23,7 @@ public record ArchivedEntry(long index, long term, byte type, long timeMillis, i
      * term and time may be those of a later entry.
      */
     public boolean isLost() {
-        return type == LOST_TYPE;
+        return type == LOST_ENTRY_TYPE;
     }
 
     /** Returns a view of the payload with an independent position. */

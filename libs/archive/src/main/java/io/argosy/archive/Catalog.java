@@ -30,11 +30,15 @@ record Catalog(
      * Where the unexpired part of a backup timeline begins.
      *
      * @param start the log entry before the first unexpired entry
-     * @param chunkBytesBefore the value of {@link JournalRecord#chunkBytes()} at {@code start}
+     * @param cumulativeChunkBytesAtStart the value of {@link JournalRecord#cumulativeChunkBytes()} at {@code start}
      * @param ancestors the parts of earlier timelines that hold this timeline's oldest entries, oldest first
-     * @param firstRecord the first unexpired record of this timeline's own journal
+     * @param firstRecordNumber the first unexpired record of this timeline's own journal
      */
-    record Retained(LogPosition start, long chunkBytesBefore, List<JournalSection> ancestors, long firstRecord) {}
+    record Retained(
+            LogPosition start,
+            long cumulativeChunkBytesAtStart,
+            List<JournalSection> ancestors,
+            long firstRecordNumber) {}
 
     /** The newest backed-up copy of the cluster's user accounts, and the log index at which it was taken. */
     record UserTable(long index, ObjectRef object) {}
@@ -47,7 +51,7 @@ record Catalog(
         return new Catalog(origin, retained, gaps, append(checkpoints, checkpoint), users, seal, handOverIndex);
     }
 
-    Catalog withUsers(UserTable table) {
+    Catalog withUserTable(UserTable table) {
         return new Catalog(origin, retained, gaps, checkpoints, Optional.of(table), seal, handOverIndex);
     }
 
@@ -61,9 +65,10 @@ record Catalog(
         return new Catalog(origin, retained, gaps, checkpoints, users, seal, index);
     }
 
-    Catalog withRetained(Retained newRetained, List<Checkpoint> keptCheckpoints) {
+    Catalog withRetainedRange(Retained newRetained, List<Checkpoint> keptCheckpoints) {
         List<Gap> keptGaps = gaps.stream()
-                .filter(gap -> gap.last().index() >= newRetained.start().index())
+                .filter(gap ->
+                        gap.lastBeforeGap().index() >= newRetained.start().index())
                 .toList();
         return new Catalog(origin, newRetained, keptGaps, keptCheckpoints, users, seal, handOverIndex);
     }
@@ -76,9 +81,9 @@ record Catalog(
                         origin.parent(),
                         (parent, to) -> to.putUuid(parent.timeline()).putLong(parent.index()));
         retained.start().encode(out);
-        out.putLong(retained.chunkBytesBefore())
+        out.putLong(retained.cumulativeChunkBytesAtStart())
                 .putList(retained.ancestors(), JournalSection::encode)
-                .putLong(retained.firstRecord())
+                .putLong(retained.firstRecordNumber())
                 .putList(gaps, Gap::encode)
                 .putList(checkpoints, Checkpoint::encode)
                 .putOptional(users, (table, to) -> table.object().encode(to.putLong(table.index())))

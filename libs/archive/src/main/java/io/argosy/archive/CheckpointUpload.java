@@ -26,7 +26,7 @@ public final class CheckpointUpload {
     private final String piecePrefix;
     private final String manifestPrefix;
     private final long index;
-    private final long neededFromIndex;
+    private final long firstRequiredLogIndex;
     private final Optional<Checkpoint> baseCheckpoint;
     private final Deque<Path> remainingFiles = new ArrayDeque<>();
     private final long totalBytes;
@@ -34,9 +34,9 @@ public final class CheckpointUpload {
     /** The pieces of checkpoint files that are already in the object store and need no upload, by content hash. */
     private final Map<Sha256, ObjectRef> storedPieces = new HashMap<>();
 
-    private final List<CheckpointManifest.StateFile> doneFiles = new ArrayList<>();
+    private final List<CheckpointManifest.StateFile> completedFiles = new ArrayList<>();
     private final List<ObjectRef> piecesOfCurrentFile = new ArrayList<>();
-    private long doneBytes;
+    private long processedBytes;
     private long uploadedBytes;
     private Optional<ObjectRef> manifest = Optional.empty();
 
@@ -46,15 +46,15 @@ public final class CheckpointUpload {
             TimelineLayout layout,
             long index,
             long writerTerm,
-            long neededFromIndex,
+            long firstRequiredLogIndex,
             Path directory,
             Optional<Checkpoint> baseCheckpoint)
             throws IOException {
         this.store = store;
-        this.piecePrefix = layout.prefix(TimelineLayout.STATE, index) + writerTerm + "-";
-        this.manifestPrefix = layout.prefix(TimelineLayout.MANIFEST, index) + writerTerm + "-";
+        this.piecePrefix = layout.prefix(TimelineLayout.STATE_DIRECTORY, index) + writerTerm + "-";
+        this.manifestPrefix = layout.prefix(TimelineLayout.MANIFEST_DIRECTORY, index) + writerTerm + "-";
         this.index = index;
-        this.neededFromIndex = neededFromIndex;
+        this.firstRequiredLogIndex = firstRequiredLogIndex;
         this.baseCheckpoint = baseCheckpoint;
         try (Stream<Path> files = Files.list(directory)) {
             files.sorted().forEach(remainingFiles::add);
@@ -81,7 +81,8 @@ public final class CheckpointUpload {
         Path file = remainingFiles.peekFirst();
         if (file == null) {
             if (manifest.isEmpty()) {
-                manifest = Optional.of(store.put(manifestPrefix, List.of(new CheckpointManifest(doneFiles).encode())));
+                manifest = Optional.of(
+                        store.put(manifestPrefix, List.of(new CheckpointManifest(completedFiles).encode())));
             }
             return false;
         }
@@ -90,10 +91,10 @@ public final class CheckpointUpload {
             int length = (int) Math.max(0, Math.min(PIECE_BYTES, channel.size() - position));
             if (length > 0) {
                 piecesOfCurrentFile.add(storePiece(ByteBuffer.wrap(LocalFiles.read(channel, position, length))));
-                doneBytes += length;
+                processedBytes += length;
             }
             if (length < PIECE_BYTES) {
-                doneFiles.add(
+                completedFiles.add(
                         new CheckpointManifest.StateFile(file.getFileName().toString(), piecesOfCurrentFile));
                 piecesOfCurrentFile.clear();
                 remainingFiles.removeFirst();
@@ -111,16 +112,16 @@ public final class CheckpointUpload {
     }
 
     /** Returns the bytes that have been uploaded, or found to be in the store already. */
-    public long doneBytes() {
-        return doneBytes;
+    public long processedBytes() {
+        return processedBytes;
     }
 
     public long uploadedBytes() {
         return uploadedBytes;
     }
 
-    long neededFromIndex() {
-        return neededFromIndex;
+    long firstRequiredLogIndex() {
+        return firstRequiredLogIndex;
     }
 
     Optional<Checkpoint> baseCheckpoint() {
@@ -130,7 +131,7 @@ public final class CheckpointUpload {
     Checkpoint toCheckpoint(LogPosition position) {
         return new Checkpoint(
                 position,
-                neededFromIndex,
+                firstRequiredLogIndex,
                 totalBytes,
                 uploadedBytes,
                 manifest.orElseThrow(() -> new IllegalStateException("the checkpoint upload is not complete")));

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * A run of consecutive log entries that is backed up as one object. The object holds the position of the entry before
  * the run, then all entry headers, and then all payloads.
  */
-record Chunk(LogPosition previous, List<ArchivedEntry> entries) {
+record Chunk(LogPosition previousPosition, List<ArchivedEntry> entries) {
 
     static final int ENTRY_HEADER_BYTES = 25;
 
@@ -19,26 +19,26 @@ record Chunk(LogPosition previous, List<ArchivedEntry> entries) {
 
     /** Returns the position of an entry of this chunk, or of the preceding entry. */
     LogPosition positionAt(long index) {
-        return index == previous.index()
-                ? previous
-                : entries.get((int) (index - previous.index() - 1)).position();
+        return index == previousPosition.index()
+                ? previousPosition
+                : entries.get((int) (index - previousPosition.index() - 1)).position();
     }
 
-    LogPosition last() {
-        return positionAt(previous.index() + entries.size());
+    LogPosition lastPosition() {
+        return positionAt(previousPosition.index() + entries.size());
     }
 
     /** Returns the entries from {@code fromIndex} up to {@code toIndex}, or up to the end of the chunk if that is earlier. */
     EntryReader.Entries entriesBetween(long fromIndex, long toIndex) {
         return new EntryReader.Entries(
-                positionAt(fromIndex - 1), entries.subList((int) (fromIndex - 1 - previous.index()), (int)
-                        Math.min(entries.size(), toIndex - previous.index())));
+                positionAt(fromIndex - 1), entries.subList((int) (fromIndex - 1 - previousPosition.index()), (int)
+                        Math.min(entries.size(), toIndex - previousPosition.index())));
     }
 
     /** Returns the content as a list of buffers, without copying the payloads. */
     List<ByteBuffer> encode() {
         FieldWriter headers = new FieldWriter();
-        previous.encode(headers);
+        previousPosition.encode(headers);
         headers.putList(
                 entries,
                 (entry, out) -> out.putLong(entry.term())

@@ -13,15 +13,15 @@ public final class ChunkBuilder {
     /** Bounds the memory of a chunk that consists of very small entries. */
     static final int ENTRIES_MAX = 32_768;
 
-    private final LogPosition previous;
+    private final LogPosition previousPosition;
     private final List<ArchivedEntry> entries = new ArrayList<>();
-    private LogPosition last;
+    private LogPosition lastPosition;
     private int sizeBytes;
 
-    /** Starts an empty chunk whose first log entry will be the one after {@code previous}. */
-    public ChunkBuilder(LogPosition previous) {
-        this.previous = previous;
-        this.last = previous;
+    /** Starts an empty chunk whose first log entry will be the one after {@code previousPosition}. */
+    public ChunkBuilder(LogPosition previousPosition) {
+        this.previousPosition = previousPosition;
+        this.lastPosition = previousPosition;
     }
 
     /**
@@ -29,15 +29,16 @@ public final class ChunkBuilder {
      * and must not change until the chunk is uploaded.
      */
     public void add(ArchivedEntry entry) {
-        if (entry.index() != last.index() + 1) {
-            throw new IllegalArgumentException("entry " + entry.index() + " does not follow entry " + last.index());
+        if (entry.index() != lastPosition.index() + 1) {
+            throw new IllegalArgumentException(
+                    "entry " + entry.index() + " does not follow entry " + lastPosition.index());
         }
         ByteBuffer payload = entry.payload();
-        long timeMillis = Math.max(last.timeMillis(), entry.timeMillis());
+        long timeMillis = Math.max(lastPosition.timeMillis(), entry.timeMillis());
         ArchivedEntry added =
                 new ArchivedEntry(entry.index(), entry.term(), entry.type(), timeMillis, entry.payloadCrc(), payload);
         entries.add(added);
-        last = added.position();
+        lastPosition = added.position();
         sizeBytes += Chunk.ENTRY_HEADER_BYTES + payload.remaining();
     }
 
@@ -54,16 +55,16 @@ public final class ChunkBuilder {
         return sizeBytes;
     }
 
-    public LogPosition previous() {
-        return previous;
+    public LogPosition previousPosition() {
+        return previousPosition;
     }
 
-    /** Returns the last entry that was added, or {@link #previous()} if the chunk is empty. */
-    public LogPosition last() {
-        return last;
+    /** Returns the last entry that was added, or {@link #previousPosition()} if the chunk is empty. */
+    public LogPosition lastPosition() {
+        return lastPosition;
     }
 
     Chunk build() {
-        return new Chunk(previous, List.copyOf(entries));
+        return new Chunk(previousPosition, List.copyOf(entries));
     }
 }

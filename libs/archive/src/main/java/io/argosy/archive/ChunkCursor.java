@@ -23,7 +23,7 @@ final class ChunkCursor {
     ChunkCursor(Journal journal, JournalSection section, long index, Executor executor) throws IOException {
         this.journal = journal.forSection(section);
         this.executor = executor;
-        this.record = this.journal.search(section, last -> last.index() >= index);
+        this.record = this.journal.findFirstMatchingRecord(section, last -> last.index() >= index);
     }
 
     UUID timeline() {
@@ -38,8 +38,9 @@ final class ChunkCursor {
      *     last call
      */
     ChunkRef chunkOf(long index, JournalSection section) throws IOException {
-        while (record.last().index() < index && record.number() < section.lastRecord()) {
-            while (downloads.size() < READ_AHEAD_RECORDS && record.number() + downloads.size() < section.lastRecord()) {
+        while (record.lastPosition().index() < index && record.number() < section.lastRecordNumber()) {
+            while (downloads.size() < READ_AHEAD_RECORDS
+                    && record.number() + downloads.size() < section.lastRecordNumber()) {
                 long number = record.number() + downloads.size() + 1;
                 downloads.add(new Download<>(executor, () -> journal.read(number)));
             }
@@ -48,10 +49,12 @@ final class ChunkCursor {
             record = next;
         }
         for (ChunkRef chunk : record.chunks()) {
-            if (chunk.previous().index() < index && index <= chunk.last().index()) {
+            if (chunk.previousPosition().index() < index
+                    && index <= chunk.lastPosition().index()) {
                 return chunk;
             }
         }
-        throw new DamagedObjectException(journal.layout().record(record.number()), "does not list entry " + index);
+        throw new DamagedObjectException(
+                journal.layout().journalRecordKey(record.number()), "does not list entry " + index);
     }
 }

@@ -1,12 +1,12 @@
 package io.argosy.archive;
 
-/** Describes an uploaded chunk, which holds the entries after {@code previous} up to and including {@code last}. */
-public record ChunkRef(ObjectRef object, LogPosition previous, LogPosition last) {
+/** Describes an uploaded chunk, which holds the entries after {@code previousPosition} up to and including {@code lastPosition}. */
+public record ChunkRef(ObjectRef object, LogPosition previousPosition, LogPosition lastPosition) {
 
     void encode(FieldWriter out) {
         object.encode(out);
-        previous.encode(out);
-        last.encode(out);
+        previousPosition.encode(out);
+        lastPosition.encode(out);
     }
 
     static ChunkRef decode(FieldReader in) {

@@ -22,7 +22,7 @@ final class CipherWarmUp {
     private static final int OBJECT_BYTES_MIN = 1 << 20;
 
     private static final int ITERATIONS = 20_000;
-    private static final int CALL_BYTES = 64;
+    private static final int BYTES_PER_CIPHER_CALL = 64;
 
     /** Static, because compiled code belongs to the whole process. */
     private static final AtomicBoolean started = new AtomicBoolean();
@@ -36,7 +36,7 @@ final class CipherWarmUp {
         }
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         SecretKeySpec throwawayKey = new SecretKeySpec(new byte[32], "AES");
-        byte[] zeros = new byte[CALL_BYTES];
+        byte[] zeros = new byte[BYTES_PER_CIPHER_CALL];
         for (int call = 0; call < ITERATIONS; call++) {
             byte[] nonce = ByteBuffer.allocate(12).putInt(call).array();
             cipher.init(Cipher.ENCRYPT_MODE, throwawayKey, new GCMParameterSpec(128, nonce));

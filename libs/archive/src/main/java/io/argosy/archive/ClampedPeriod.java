@@ -9,13 +9,13 @@ import java.util.OptionalLong;
  * A period in which the writer's clock was behind an earlier entry, because one of the two times was wrong. Entry times
  * never decrease, so all entries of the period carry its end as their time, and a restore into the period lacks them.
  *
- * @param after the last time before the period
+ * @param startExclusive the last time before the period
  * @param until the time of the period's entries
  */
-public record ClampedPeriod(Instant after, Instant until) {
+public record ClampedPeriod(Instant startExclusive, Instant until) {
 
     /** The distance between two sampled journal records, as a fraction of their distance from the restored entry. */
-    private static final int STRIDE_DIVISOR = 16;
+    private static final int RECORD_SAMPLING_STRIDE_DIVISOR = 16;
 
     /**
      * Returns the period that contains a time. Such a period lasts at least as long as its distance from the restored
@@ -32,19 +32,21 @@ public record ClampedPeriod(Instant after, Instant until) {
                 continue;
             }
             Journal journal = timeline.journal().forSection(section);
-            JournalRecord first = journal.search(section, last -> last.index() > end.index());
-            nextMillis = OptionalLong.of(nextMillis.orElse(first.last().timeMillis()));
+            JournalRecord first = journal.findFirstMatchingRecord(section, last -> last.index() > end.index());
+            nextMillis = OptionalLong.of(nextMillis.orElse(first.lastPosition().timeMillis()));
             long jumpMillis = nextMillis.getAsLong() - end.timeMillis();
             long previous = first.number() - 1;
-            while (previous < section.lastRecord()) {
-                long number =
-                        Math.min(section.lastRecord(), previous + 1 + (previous - first.number()) / STRIDE_DIVISOR);
-                Optional<JournalRecord> found = firstClampedRecord(journal, previous + 1, number, toleranceMillis);
+            while (previous < section.lastRecordNumber()) {
+                long number = Math.min(
+                        section.lastRecordNumber(),
+                        previous + 1 + (previous - first.number()) / RECORD_SAMPLING_STRIDE_DIVISOR);
+                Optional<JournalRecord> found =
+                        firstRecordWithClampedTimestamp(journal, previous + 1, number, toleranceMillis);
                 previous = number;
                 if (found.isEmpty()) {
                     continue;
                 }
-                LogPosition clamped = found.get().last();
+                LogPosition clamped = found.get().lastPosition();
                 long writtenMillis = found.get().writtenMillis();
                 // If the clock jumped ahead right after the restored entry, the period begins with that jump.
                 boolean jumped = clamped.timeMillis() - Math.min(writtenMillis, nextMillis.getAsLong())
@@ -59,13 +61,13 @@ public record ClampedPeriod(Instant after, Instant until) {
     }
 
     /** If record {@code to} is clamped, returns the first record from {@code from} on that is clamped too. */
-    private static Optional<JournalRecord> firstClampedRecord(Journal journal, long from, long to, long toleranceMillis)
-            throws IOException {
-        Optional<JournalRecord> found = readIfClamped(journal, to, toleranceMillis);
+    private static Optional<JournalRecord> firstRecordWithClampedTimestamp(
+            Journal journal, long from, long to, long toleranceMillis) throws IOException {
+        Optional<JournalRecord> found = readRecordIfTimestampClamped(journal, to, toleranceMillis);
         long low = from;
         while (found.isPresent() && low < found.get().number()) {
             long middle = (low + found.get().number()) >>> 1;
-            Optional<JournalRecord> earlier = readIfClamped(journal, middle, toleranceMillis);
+            Optional<JournalRecord> earlier = readRecordIfTimestampClamped(journal, middle, toleranceMillis);
             if (earlier.isPresent()) {
                 found = earlier;
             } else {
@@ -75,14 +77,14 @@ public record ClampedPeriod(Instant after, Instant until) {
         return found;
     }
 
-    private static Optional<JournalRecord> readIfClamped(Journal journal, long number, long toleranceMillis)
-            throws IOException {
+    private static Optional<JournalRecord> readRecordIfTimestampClamped(
+            Journal journal, long number, long toleranceMillis) throws IOException {
         try {
             // A seal is dated by another broker group's clock, which has stamped no entry of this timeline.
             return journal.find(number)
                     .filter(record -> record.catalog().flatMap(Catalog::seal).isEmpty())
                     .filter(record -> record.writtenMillis() + toleranceMillis
-                            < record.last().timeMillis());
+                            < record.lastPosition().timeMillis());
         } catch (DamagedObjectException e) {
             // Corruption after the restored entry must not prevent the restore.
             return Optional.empty();

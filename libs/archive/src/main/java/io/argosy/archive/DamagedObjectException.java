@@ -4,7 +4,7 @@ package io.argosy.archive;
 public final class DamagedObjectException extends ArchiveException {
     private static final long serialVersionUID = 1L;
 
-    static final String MISSING = "is missing";
+    static final String MISSING_OBJECT_TEXT = "is missing";
 
     private final String key;
     private final String problem;

@@ -20,7 +20,7 @@ public final class EntryReader {
     public sealed interface Result {}
 
     /** A nonempty list of consecutive log entries, with the position of the entry just before them. */
-    public record Entries(LogPosition previous, List<ArchivedEntry> entries) implements Result {}
+    public record Entries(LogPosition previousPosition, List<ArchivedEntry> entries) implements Result {}
 
     /** The whole range has been read. */
     public record Finished() implements Result {}
@@ -63,7 +63,7 @@ public final class EntryReader {
         try {
             return read();
         } catch (DamagedObjectException e) {
-            rewind();
+            cancelReadAhead();
             JournalHead head = timeline.refresh();
             if (nextDownloadIndex <= head.start().index()) {
                 return new Unavailable(nextDownloadIndex);
@@ -71,11 +71,11 @@ public final class EntryReader {
             if (!head.containsRange(nextDownloadIndex, nextDownloadIndex, head.gaps())) {
                 throw e;
             }
-            Entries salvaged = timeline.salvage(e).read(nextDownloadIndex, toIndex);
+            Entries salvaged = timeline.salvageReaderOrThrow(e).read(nextDownloadIndex, toIndex);
             nextDownloadIndex += salvaged.entries().size();
             return salvaged;
         } catch (IOException e) {
-            rewind();
+            cancelReadAhead();
             throw e;
         }
     }
@@ -85,7 +85,7 @@ public final class EntryReader {
         requestChunks(head);
         if (pending.isEmpty()
                 && nextDownloadIndex <= toIndex
-                && nextDownloadIndex > head.last().index()) {
+                && nextDownloadIndex > head.lastPosition().index()) {
             head = timeline.refresh();
             requestChunks(head);
         }
@@ -98,7 +98,7 @@ public final class EntryReader {
         if (nextDownloadIndex > toIndex) {
             return new Finished();
         }
-        if (nextDownloadIndex <= head.last().index()) {
+        if (nextDownloadIndex <= head.lastPosition().index()) {
             return new Unavailable(nextDownloadIndex);
         }
         return head.seal().<Result>map(Sealed::new).orElseGet(UpToDate::new);
@@ -125,14 +125,14 @@ public final class EntryReader {
                 cursor = null;
                 return;
             }
-            long lastIndex = Math.min(chunk.last().index(), Math.min(section.lastIndex(), toIndex));
+            long lastIndex = Math.min(chunk.lastPosition().index(), Math.min(section.lastIndex(), toIndex));
             Download<Chunk> download = new Download<>(executor, () -> timeline.readChunk(chunk));
             pending.add(new Pending(nextDownloadIndex, lastIndex, chunk.object().contentBytes(), download));
             nextDownloadIndex = lastIndex + 1;
         }
     }
 
-    private void rewind() {
+    private void cancelReadAhead() {
         if (!pending.isEmpty()) {
             nextDownloadIndex = pending.getFirst().fromIndex();
         }

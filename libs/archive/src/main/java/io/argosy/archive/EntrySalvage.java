@@ -26,7 +26,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
                 .filter(position -> position.timeMillis() <= timeMillis)
                 .reduce((older, newer) -> newer)
                 .orElseThrow();
-        EntryReader reader = timeline.read(end.index() + 1, head.last().index(), Runnable::run);
+        EntryReader reader = timeline.read(end.index() + 1, head.lastPosition().index(), Runnable::run);
         while (reader.next() instanceof EntryReader.Entries read) {
             for (ArchivedEntry entry : read.entries()) {
                 if (entry.isLost()) {
@@ -43,11 +43,13 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
 
     private Chunk chunkOf(long index, JournalSection section) throws IOException {
         LogPosition known = head.contiguousEnd(index, head.gaps());
-        Optional<JournalRecord> record = firstRecord(index);
+        Optional<JournalRecord> record = firstJournalRecordFrom(index);
         if (record.isPresent()) {
             for (ChunkRef ref : record.get().chunks()) {
-                if (ref.previous().index() < index && index <= ref.last().index()) {
-                    return intactPart(ref).orElseGet(() -> placeholderChunk(ref.previous(), ref.last()));
+                if (ref.previousPosition().index() < index
+                        && index <= ref.lastPosition().index()) {
+                    return intactPart(ref)
+                            .orElseGet(() -> placeholderChunk(ref.previousPosition(), ref.lastPosition()));
                 }
             }
             known = record.get().start().index() < known.index() ? record.get().start() : known;
@@ -55,19 +57,19 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
             throw new IOException(
                     "the store no longer has the timeline " + timeline.id() + ": check that it is mounted");
         }
-        Optional<Chunk> unlisted = journal(section).firstChunk(index, known.index());
-        if (unlisted.isPresent() && unlisted.get().previous().index() < index) {
+        Optional<Chunk> unlisted = journalSalvageFor(section).firstChunk(index, known.index());
+        if (unlisted.isPresent() && unlisted.get().previousPosition().index() < index) {
             return unlisted.get();
         }
-        LogPosition last = unlisted.map(Chunk::previous).orElse(known);
+        LogPosition last = unlisted.map(Chunk::previousPosition).orElse(known);
         return placeholderChunk(ArchivedEntry.lostPlaceholder(index - 1, last).position(), last);
     }
 
-    private Optional<JournalRecord> firstRecord(long index) throws IOException {
+    private Optional<JournalRecord> firstJournalRecordFrom(long index) throws IOException {
         Optional<JournalRecord> found = Optional.empty();
         for (JournalSection section : head.sections()) {
             if (found.isEmpty() && index <= section.lastIndex()) {
-                found = journal(section).firstRecord(section, index);
+                found = journalSalvageFor(section).firstRecord(section, index);
             }
         }
         return found;
@@ -83,7 +85,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
         }
         long position = Chunk.HEADER_BYTES
                 + Chunk.ENTRY_HEADER_BYTES
-                        * (ref.last().index() - ref.previous().index());
+                        * (ref.lastPosition().index() - ref.previousPosition().index());
         boolean exchanged = blocks.corruptBlocks().isEmpty()
                 && !Sha256.of(List.of(blocks.content())).equals(ref.object().hash());
         if (exchanged || !blocks.isIntact(0, position)) {
@@ -99,7 +101,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
                             : ArchivedEntry.lostPlaceholder(entry.index(), entry.position()));
             position += length;
         }
-        return Optional.of(new Chunk(ref.previous(), entries));
+        return Optional.of(new Chunk(ref.previousPosition(), entries));
     }
 
     private static Chunk placeholderChunk(LogPosition previous, LogPosition last) {
@@ -111,7 +113,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
                         .toList());
     }
 
-    private JournalSalvage journal(JournalSection section) {
+    private JournalSalvage journalSalvageFor(JournalSection section) {
         return new JournalSalvage(timeline.journal().forSection(section));
     }
 }

@@ -30,7 +30,7 @@ final class Envelope {
     private static final int SALT_POSITION = 20;
     private static final int CRC_POSITION = 52;
     private static final int BLOCK_BYTES = 64 << 10;
-    private static final int TAG_BYTES = 16;
+    private static final int INTEGRITY_TAG_BYTES = 16;
 
     private Envelope() {}
 
@@ -39,7 +39,7 @@ final class Envelope {
      * block. Empty content counts as one block.
      */
     static long storedBytes(long contentBytes) {
-        return HEADER_BYTES + contentBytes + TAG_BYTES * blockCount(contentBytes);
+        return HEADER_BYTES + contentBytes + INTEGRITY_TAG_BYTES * blockCount(contentBytes);
     }
 
     /**
@@ -133,7 +133,7 @@ final class Envelope {
     }
 
     private static int positionOf(int block) {
-        return HEADER_BYTES + block * (BLOCK_BYTES + TAG_BYTES);
+        return HEADER_BYTES + block * (BLOCK_BYTES + INTEGRITY_TAG_BYTES);
     }
 
     private static int crcOf(byte[] bytes, int length) {
@@ -150,7 +150,7 @@ final class Envelope {
         private final byte[] block;
         private final byte[] ciphertext;
 
-        private ByteBuffer part = ByteBuffer.allocate(0);
+        private ByteBuffer currentPart = ByteBuffer.allocate(0);
         private ByteBuffer unreadBytes;
         private int nextBlock;
 
@@ -159,7 +159,7 @@ final class Envelope {
             this.contentBytes = contentBytes;
             this.cipher = cipher;
             this.block = new byte[lengthOf(0, contentBytes)];
-            this.ciphertext = new byte[block.length + TAG_BYTES];
+            this.ciphertext = new byte[block.length + INTEGRITY_TAG_BYTES];
             this.unreadBytes = ByteBuffer.wrap(header);
         }
 
@@ -185,15 +185,15 @@ final class Envelope {
             }
             int length = lengthOf(nextBlock, contentBytes);
             for (int filled = 0; filled < length; ) {
-                if (!part.hasRemaining()) {
-                    part = parts.next().duplicate();
+                if (!currentPart.hasRemaining()) {
+                    currentPart = parts.next().duplicate();
                 }
-                int count = Math.min(part.remaining(), length - filled);
-                part.get(block, filled, count);
+                int count = Math.min(currentPart.remaining(), length - filled);
+                currentPart.get(block, filled, count);
                 filled += count;
             }
             cipher.encrypt(nextBlock++, block, length, ciphertext);
-            unreadBytes = ByteBuffer.wrap(ciphertext, 0, length + TAG_BYTES);
+            unreadBytes = ByteBuffer.wrap(ciphertext, 0, length + INTEGRITY_TAG_BYTES);
             return true;
         }
     }
@@ -203,14 +203,15 @@ final class Envelope {
          * The hash of the object's header and of its name in the store. Each block's integrity tag covers this hash,
          * which ties the block to this object.
          */
-        private final byte[] identity;
+        private final byte[] headerAndNameHash;
 
         private final SecretKeySpec objectKey;
         /** Null if the object is not encrypted. */
         private final @Nullable Cipher aes;
 
         BlockCipher(String key, byte[] header, long contentBytes, ArchiveKeys.Key master) {
-            identity = Sha256.of(List.of(ByteBuffer.wrap(header, 0, HEADER_BYTES), StandardCharsets.UTF_8.encode(key)))
+            headerAndNameHash = Sha256.of(
+                            List.of(ByteBuffer.wrap(header, 0, HEADER_BYTES), StandardCharsets.UTF_8.encode(key)))
                     .bytes();
             objectKey = new SecretKeySpec(
                     master.derive("object", Arrays.copyOfRange(header, SALT_POSITION, CRC_POSITION)), "AES");
@@ -228,7 +229,7 @@ final class Envelope {
         void encrypt(int number, byte[] block, int length, byte[] output) {
             if (aes == null) {
                 System.arraycopy(block, 0, output, 0, length);
-                System.arraycopy(checksumTag(number, block, length), 0, output, length, TAG_BYTES);
+                System.arraycopy(checksumTag(number, block, length), 0, output, length, INTEGRITY_TAG_BYTES);
                 return;
             }
             try {
@@ -245,11 +246,17 @@ final class Envelope {
             if (aes == null) {
                 System.arraycopy(stored, position, block, 0, length);
                 int tag = position + length;
-                return Arrays.equals(checksumTag(number, block, length), 0, TAG_BYTES, stored, tag, tag + TAG_BYTES);
+                return Arrays.equals(
+                        checksumTag(number, block, length),
+                        0,
+                        INTEGRITY_TAG_BYTES,
+                        stored,
+                        tag,
+                        tag + INTEGRITY_TAG_BYTES);
             }
             try {
                 start(aes, Cipher.DECRYPT_MODE, number);
-                aes.doFinal(stored, position, length + TAG_BYTES, block, 0);
+                aes.doFinal(stored, position, length + INTEGRITY_TAG_BYTES, block, 0);
                 return true;
             } catch (AEADBadTagException e) {
                 return false;
@@ -260,13 +267,13 @@ final class Envelope {
 
         private void start(Cipher cipher, int mode, int number) throws GeneralSecurityException {
             byte[] nonce = ByteBuffer.allocate(12).putInt(8, number).array();
-            cipher.init(mode, objectKey, new GCMParameterSpec(8 * TAG_BYTES, nonce));
-            cipher.updateAAD(identity);
+            cipher.init(mode, objectKey, new GCMParameterSpec(8 * INTEGRITY_TAG_BYTES, nonce));
+            cipher.updateAAD(headerAndNameHash);
         }
 
         private byte[] checksumTag(int number, byte[] block, int length) {
-            return ByteBuffer.allocate(TAG_BYTES)
-                    .put(identity, 0, 8)
+            return ByteBuffer.allocate(INTEGRITY_TAG_BYTES)
+                    .put(headerAndNameHash, 0, 8)
                     .putInt(number)
                     .putInt(crcOf(block, length))
                     .array();

@@ -33,33 +33,41 @@ final class Expiry {
         }
         // Also keep the entry before the first needed one, because a restored Raft log must know that entry's term.
         long keepIndex =
-                kept.stream().mapToLong(Checkpoint::neededFromIndex).min().orElseThrow() - 1;
+                kept.stream().mapToLong(Checkpoint::firstRequiredLogIndex).min().orElseThrow() - 1;
         if (keepIndex <= head.start().index()) {
-            return head.catalog().withRetained(head.catalog().retained(), List.copyOf(kept));
+            return head.catalog().withRetainedRange(head.catalog().retained(), List.copyOf(kept));
         }
         JournalSection section = head.sectionOf(keepIndex);
-        JournalRecord first = journal.forSection(section).search(section, last -> last.index() >= keepIndex);
+        JournalRecord first =
+                journal.forSection(section).findFirstMatchingRecord(section, last -> last.index() >= keepIndex);
         List<JournalSection> sections = new ArrayList<>(head.sections());
         sections.subList(0, sections.indexOf(section)).clear();
         sections.set(
-                0, new JournalSection(section.timeline(), first.number(), section.lastRecord(), section.lastIndex()));
+                0,
+                new JournalSection(
+                        section.timeline(), first.number(), section.lastRecordNumber(), section.lastIndex()));
         JournalSection own = sections.remove(sections.size() - 1);
         return head.catalog()
-                .withRetained(
+                .withRetainedRange(
                         new Catalog.Retained(
-                                first.start(), first.chunkBytesAtStart(), List.copyOf(sections), own.firstRecord()),
+                                first.start(),
+                                first.cumulativeChunkBytesAtStart(),
+                                List.copyOf(sections),
+                                own.firstRecordNumber()),
                         List.copyOf(kept));
     }
 
     static int deleteGarbage(Journal journal, JournalHead head, int objectsMax) throws IOException {
         // First update the marker that points readers to the newest journal record. An outdated marker could point to a
         // record that is about to be deleted.
-        journal.moveMarkerTo(head.number());
+        journal.moveHeadMarkerTo(head.recordNumber());
         Sweep sweep = new Sweep(journal, objectsMax);
-        sweep.deleteUpTo(TimelineLayout.JOURNAL, head.catalog().retained().firstRecord() - 1, Set.of());
-        sweep.deleteUpTo(TimelineLayout.LOG, head.start().index(), Set.of());
-        sweep.deleteUpTo(TimelineLayout.USERS, head.usersIndex().orElse(0) - 1, Set.of());
-        if (sweep.deleted < objectsMax && !head.checkpoints().isEmpty()) {
+        sweep.deleteUpTo(
+                TimelineLayout.JOURNAL_DIRECTORY, head.catalog().retained().firstRecordNumber() - 1, Set.of());
+        sweep.deleteUpTo(TimelineLayout.LOG_DIRECTORY, head.start().index(), Set.of());
+        sweep.deleteUpTo(
+                TimelineLayout.USERS_DIRECTORY, head.userTableLogIndex().orElse(0) - 1, Set.of());
+        if (sweep.deletedCount < objectsMax && !head.checkpoints().isEmpty()) {
             Set<String> live = new HashSet<>();
             for (Checkpoint checkpoint : head.checkpoints()) {
                 live.add(checkpoint.manifest().key());
@@ -67,10 +75,10 @@ final class Expiry {
             }
             long newestIndex =
                     head.checkpoints().get(head.checkpoints().size() - 1).index();
-            sweep.deleteUpTo(TimelineLayout.MANIFEST, newestIndex, live);
-            sweep.deleteUpTo(TimelineLayout.STATE, newestIndex, live);
+            sweep.deleteUpTo(TimelineLayout.MANIFEST_DIRECTORY, newestIndex, live);
+            sweep.deleteUpTo(TimelineLayout.STATE_DIRECTORY, newestIndex, live);
         }
-        return sweep.deleted;
+        return sweep.deletedCount;
     }
 
     /**
@@ -82,7 +90,7 @@ final class Expiry {
         for (String kind : journal.store().directories(journal.layout().root())) {
             sweep.deleteUpTo(kind, Long.MAX_VALUE, Set.of());
         }
-        return sweep.deleted;
+        return sweep.deletedCount;
     }
 
     /**
@@ -92,7 +100,7 @@ final class Expiry {
     private static final class Sweep {
         private final Journal journal;
         private final int objectsMax;
-        private int deleted;
+        private int deletedCount;
 
         Sweep(Journal journal, int objectsMax) {
             this.journal = journal;
@@ -103,7 +111,7 @@ final class Expiry {
         void deleteUpTo(String kind, long numberMax, Set<String> live) throws IOException {
             VerifiedStore.Listing listing =
                     journal.store().list(journal.layout().directory(kind));
-            while (deleted < objectsMax && listing.peek().isPresent()) {
+            while (deletedCount < objectsMax && listing.peek().isPresent()) {
                 String key = listing.next().orElseThrow().key();
                 OptionalLong number = TimelineLayout.numberOf(key);
                 if (number.isPresent() && number.getAsLong() > numberMax) {
@@ -111,7 +119,7 @@ final class Expiry {
                 }
                 if (number.isPresent() && !live.contains(key)) {
                     journal.store().delete(key);
-                    deleted++;
+                    deletedCount++;
                 }
             }
         }

@@ -1,10 +1,10 @@
 package io.argosy.archive;
 
-/** Entries that the archive lacks: those after {@code last}, up to and including {@code resumeAfter}. */
-public record Gap(LogPosition last, LogPosition resumeAfter) {
+/** Entries that the archive lacks: those after {@code lastBeforeGap}, up to and including {@code resumeAfter}. */
+public record Gap(LogPosition lastBeforeGap, LogPosition resumeAfter) {
 
     void encode(FieldWriter out) {
-        last.encode(out);
+        lastBeforeGap.encode(out);
         resumeAfter.encode(out);
     }
 

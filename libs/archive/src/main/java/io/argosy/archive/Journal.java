@@ -47,8 +47,8 @@ final class Journal {
     }
 
     /** Creates a record, or returns false if its number is taken. */
-    boolean create(JournalRecord record) throws IOException {
-        return store.create(layout.record(record.number()), record.encode());
+    boolean tryCreateRecord(JournalRecord record) throws IOException {
+        return store.create(layout.journalRecordKey(record.number()), record.encode());
     }
 
     /**
@@ -56,21 +56,21 @@ final class Journal {
      * the first record is written.
      */
     void writeHeadMarker(long number) throws IOException {
-        store.create(layout.headMarker(number), ByteBuffer.allocate(0));
+        store.create(layout.headMarkerKey(number), ByteBuffer.allocate(0));
     }
 
     /**
      * Advances the head marker, which tells readers the number of the newest record, to at least {@code number}.
      * Deletes the markers with lower numbers.
      */
-    void moveMarkerTo(long number) throws IOException {
+    void moveHeadMarkerTo(long number) throws IOException {
         List<Long> markers = headMarkerNumbers();
         if (markers.stream().noneMatch(marker -> marker >= number)) {
             writeHeadMarker(number);
         }
         for (long marker : markers) {
             if (marker < number) {
-                store.delete(layout.headMarker(marker));
+                store.delete(layout.headMarkerKey(marker));
             }
         }
     }
@@ -80,18 +80,18 @@ final class Journal {
      * readers to the newest journal record.
      */
     List<Long> headMarkerNumbers() throws IOException {
-        return objectNumbers(TimelineLayout.HEAD);
+        return objectNumbers(TimelineLayout.HEAD_MARKER_DIRECTORY);
     }
 
     /** Returns, in ascending order, the numbers of the objects of one kind. */
     List<Long> objectNumbers(String kind) throws IOException {
         List<Long> numbers = new ArrayList<>();
-        forEachNumber(kind, numbers::add);
+        forEachObjectNumber(kind, numbers::add);
         return numbers;
     }
 
     boolean hasRecord(long number) throws IOException {
-        return store.exists(layout.record(number));
+        return store.exists(layout.journalRecordKey(number));
     }
 
     /** Returns false if the store has lost the record, even if another record, such as a seal, has taken its number. */
@@ -107,7 +107,7 @@ final class Journal {
     }
 
     Optional<JournalRecord> find(long number) throws IOException {
-        String key = layout.record(number);
+        String key = layout.journalRecordKey(number);
         Optional<ByteBuffer> content = store.find(key);
         if (content.isEmpty()) {
             return Optional.empty();
@@ -121,13 +121,14 @@ final class Journal {
 
     JournalRecord read(long number) throws IOException {
         return find(number)
-                .orElseThrow(() -> new DamagedObjectException(layout.record(number), DamagedObjectException.MISSING));
+                .orElseThrow(() -> new DamagedObjectException(
+                        layout.journalRecordKey(number), DamagedObjectException.MISSING_OBJECT_TEXT));
     }
 
     /** Throws unless {@code next} contains the hash of {@code previous}, which proves that it is the successor. */
     void checkHashChain(JournalRecord previous, JournalRecord next) throws DamagedObjectException {
         if (!next.previousHash().equals(previous.hash())) {
-            throw chainBroken(previous.number(), next.number());
+            throw brokenHashChainError(previous.number(), next.number());
         }
     }
 
@@ -138,7 +139,7 @@ final class Journal {
      * @return empty if the timeline has no record
      */
     Optional<JournalHead> readHead(Optional<JournalHead> known) throws IOException {
-        long hint = newestNumberHint();
+        long hint = newestRecordNumberHint();
         while (true) {
             try {
                 checkNotExpired();
@@ -146,7 +147,7 @@ final class Journal {
             } catch (DamagedObjectException e) {
                 // The record that could not be read may have just been deleted by a concurrent writer, because it
                 // expired. So if the journal has newer records by now, try again from there.
-                long newHint = newestNumberHint();
+                long newHint = newestRecordNumberHint();
                 if (newHint <= hint) {
                     checkNotExpired();
                     throw e;
@@ -157,7 +158,7 @@ final class Journal {
     }
 
     boolean isExpired() throws IOException {
-        return store.exists(layout.expiredMarker());
+        return store.exists(layout.expiredMarkerKey());
     }
 
     /**
@@ -165,13 +166,13 @@ final class Journal {
      * condition is true for a record, it must be true for all later ones. It must be true for the section's last
      * record. A damaged record fails the search only if it could be the result.
      */
-    JournalRecord search(JournalSection section, Predicate<LogPosition> condition) throws IOException {
-        long low = section.firstRecord();
-        long high = section.lastRecord();
+    JournalRecord findFirstMatchingRecord(JournalSection section, Predicate<LogPosition> condition) throws IOException {
+        long low = section.firstRecordNumber();
+        long high = section.lastRecordNumber();
         while (low < high) {
             long middle = (low + high) >>> 1;
             Optional<JournalRecord> probe = firstIntactRecord(middle, high);
-            if (probe.isEmpty() || condition.test(probe.get().last())) {
+            if (probe.isEmpty() || condition.test(probe.get().lastPosition())) {
                 high = middle;
             } else {
                 low = Math.min(high, probe.get().number() + 1);
@@ -180,7 +181,7 @@ final class Journal {
         try {
             return read(low);
         } catch (DamagedObjectException e) {
-            return firstIntactRecord(low + 1, section.lastRecord())
+            return firstIntactRecord(low + 1, section.lastRecordNumber())
                     .filter(record -> !condition.test(record.start()))
                     .orElseThrow(() -> e);
         }
@@ -201,7 +202,7 @@ final class Journal {
 
     private Optional<JournalHead> readHeadFrom(long hint, Optional<JournalHead> known) throws IOException {
         JournalHead head;
-        if (known.isPresent() && known.get().number() >= hint - 1) {
+        if (known.isPresent() && known.get().recordNumber() >= hint - 1) {
             head = known.get();
         } else {
             Optional<JournalRecord> record = hint == 0 ? find(1) : Optional.of(read(hint));
@@ -211,7 +212,7 @@ final class Journal {
             head = new JournalHead(layout.timeline(), record.get(), catalogOf(record.get()));
         }
         while (true) {
-            long number = head.number() + 1;
+            long number = head.recordNumber() + 1;
             Optional<JournalRecord> next = number <= hint ? Optional.of(read(number)) : find(number);
             if (next.isEmpty()) {
                 return Optional.of(head);
@@ -225,10 +226,10 @@ final class Journal {
         if (record.catalog().isPresent()) {
             return record.catalog().get();
         }
-        JournalRecord holder = read(record.catalogNumber());
+        JournalRecord holder = read(record.catalogRecordNumber());
         return holder.catalog()
                 .filter(catalog -> holder.hash().equals(record.catalogHash()))
-                .orElseThrow(() -> chainBroken(holder.number(), record.number()));
+                .orElseThrow(() -> brokenHashChainError(holder.number(), record.number()));
     }
 
     /**
@@ -236,17 +237,17 @@ final class Journal {
      * newest head marker, an empty object that names a recent record. If the markers were deleted, it is the highest
      * record number in a directory listing. Returns 0 if there are no records either.
      */
-    private long newestNumberHint() throws IOException {
+    private long newestRecordNumberHint() throws IOException {
         List<Long> markers = headMarkerNumbers();
         if (!markers.isEmpty()) {
             return markers.get(markers.size() - 1);
         }
         AtomicLong newest = new AtomicLong();
-        forEachNumber(TimelineLayout.JOURNAL, newest::set);
+        forEachObjectNumber(TimelineLayout.JOURNAL_DIRECTORY, newest::set);
         return newest.get();
     }
 
-    private void forEachNumber(String kind, LongConsumer action) throws IOException {
+    private void forEachObjectNumber(String kind, LongConsumer action) throws IOException {
         VerifiedStore.Listing listing = store.list(layout.directory(kind));
         for (var object = listing.next(); object.isPresent(); object = listing.next()) {
             TimelineLayout.numberOf(object.get().key()).ifPresent(action);
@@ -259,9 +260,9 @@ final class Journal {
         }
     }
 
-    private DamagedObjectException chainBroken(long earlier, long later) {
+    private DamagedObjectException brokenHashChainError(long earlier, long later) {
         return new DamagedObjectException(
-                layout.record(later),
-                "does not continue " + layout.record(earlier) + ": one of the two comes from another backup");
+                layout.journalRecordKey(later),
+                "does not continue " + layout.journalRecordKey(earlier) + ": one of the two comes from another backup");
     }
 }

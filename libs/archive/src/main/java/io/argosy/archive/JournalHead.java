@@ -37,7 +37,7 @@ public final class JournalHead {
     }
 
     /** Returns the number of the newest journal record. */
-    public long number() {
+    public long recordNumber() {
         return record.number();
     }
 
@@ -52,8 +52,8 @@ public final class JournalHead {
     }
 
     /** Returns the last log entry that the backup covers. The next upload must continue after it. */
-    public LogPosition last() {
-        return record.last();
+    public LogPosition lastPosition() {
+        return record.lastPosition();
     }
 
     public Optional<Seal> seal() {
@@ -74,10 +74,11 @@ public final class JournalHead {
      * Returns the gaps that end a restorable period. A gap before the oldest checkpoint does not: it arises when
      * retention deletes old entries during the first upload.
      */
-    public List<Gap> interruptions() {
+    public List<Gap> gapsEndingRestorablePeriods() {
         return gaps().stream()
                 .filter(gap -> checkpoints().stream()
-                        .anyMatch(checkpoint -> checkpoint.index() <= gap.last().index()))
+                        .anyMatch(checkpoint ->
+                                checkpoint.index() <= gap.lastBeforeGap().index()))
                 .toList();
     }
 
@@ -87,7 +88,7 @@ public final class JournalHead {
     }
 
     /** Returns the log index at which the cluster's user accounts were last backed up, or empty if they never were. */
-    public OptionalLong usersIndex() {
+    public OptionalLong userTableLogIndex() {
         return catalog.users().stream().mapToLong(Catalog.UserTable::index).findFirst();
     }
 
@@ -108,18 +109,19 @@ public final class JournalHead {
      * with earlier timelines (log histories).
      */
     public long sizeBytes() {
-        long bytes = record.chunkBytes() - catalog.retained().chunkBytesBefore();
+        long bytes = record.cumulativeChunkBytes() - catalog.retained().cumulativeChunkBytesAtStart();
         List<Checkpoint> checkpoints = checkpoints();
         for (int i = 0; i < checkpoints.size(); i++) {
             bytes +=
-                    i == 0 ? checkpoints.get(i).sizeBytes() : checkpoints.get(i).addedBytes();
+                    i == 0 ? checkpoints.get(i).sizeBytes() : checkpoints.get(i).incrementalBytes();
         }
         return bytes;
     }
 
     @Override
     public String toString() {
-        return "timeline " + timeline + " at record " + number() + ", entry " + last().index();
+        return "timeline " + timeline + " at record " + recordNumber() + ", entry "
+                + lastPosition().index();
     }
 
     /** Returns the periods that can be restored from the checkpoints, given the gaps in the log. */
@@ -128,7 +130,7 @@ public final class JournalHead {
         long coveredIndex = -1;
         for (Checkpoint checkpoint : checkpoints) {
             if (checkpoint.index() > coveredIndex
-                    && containsRange(checkpoint.neededFromIndex(), checkpoint.index(), gaps)) {
+                    && containsRange(checkpoint.firstRequiredLogIndex(), checkpoint.index(), gaps)) {
                 LogPosition end = contiguousEnd(checkpoint.index(), gaps);
                 periods.add(new RestorablePeriod(checkpoint.position(), end));
                 coveredIndex = end.index();
@@ -140,29 +142,33 @@ public final class JournalHead {
     /** Returns whether the backup contains every log entry from {@code fromIndex} to {@code toIndex}, inclusive. */
     boolean containsRange(long fromIndex, long toIndex, List<Gap> gaps) {
         return fromIndex > start().index()
-                && toIndex <= last().index()
+                && toIndex <= lastPosition().index()
                 && gaps.stream()
-                        .noneMatch(gap -> gap.last().index() < toIndex
+                        .noneMatch(gap -> gap.lastBeforeGap().index() < toIndex
                                 && gap.resumeAfter().index() >= fromIndex);
     }
 
     /** Returns the last log entry that can be read from the given index onward without crossing a gap. */
     LogPosition contiguousEnd(long index, List<Gap> gaps) {
         return gaps.stream()
-                .map(Gap::last)
+                .map(Gap::lastBeforeGap)
                 .filter(end -> end.index() >= index)
                 .min(Comparator.comparingLong(LogPosition::index))
-                .orElse(last());
+                .orElse(lastPosition());
     }
 
     /** Returns the ranges of journal records of this timeline: first those of its ancestors, then its own. */
     List<JournalSection> sections() {
         List<JournalSection> sections = new ArrayList<>(catalog.retained().ancestors());
-        sections.add(new JournalSection(timeline, catalog.retained().firstRecord(), number(), last().index()));
+        sections.add(new JournalSection(
+                timeline,
+                catalog.retained().firstRecordNumber(),
+                recordNumber(),
+                lastPosition().index()));
         return sections;
     }
 
-    /** Returns the range of journal records that covers a log index. The index must not be after {@link #last()}. */
+    /** Returns the range of journal records that covers a log index. The index must not be after {@link #lastPosition()}. */
     JournalSection sectionOf(long index) {
         return sections().stream()
                 .filter(section -> index <= section.lastIndex())

@@ -6,23 +6,23 @@ import java.util.Optional;
 
 /**
  * One record of a backup's journal. It either adds uploaded chunks of log entries to the backup, or replaces the
- * backup's metadata (the catalog). The index and time of {@code last} never decrease from one record to the next, so a
+ * backup's metadata (the catalog). The index and time of {@code lastPosition} never decrease from one record to the next, so a
  * reader can find a log entry by binary search.
  *
  * @param previousHash the hash of the preceding record, or zeros in record 1
  * @param writtenMillis when the record was written, by the writer's clock
- * @param last the last log entry that this or an earlier record covers
- * @param chunkBytes the total stored size of the chunks of this and all earlier records, including expired chunks
- * @param catalogNumber the number of the newest earlier record that holds a catalog, or 0 in record 1
+ * @param lastPosition the last log entry that this or an earlier record covers
+ * @param cumulativeChunkBytes the total stored size of the chunks of this and all earlier records, including expired chunks
+ * @param catalogRecordNumber the number of the newest earlier record that holds a catalog, or 0 in record 1
  * @param catalogHash the hash of that record
  */
 record JournalRecord(
         long number,
         Sha256 previousHash,
         long writtenMillis,
-        LogPosition last,
-        long chunkBytes,
-        long catalogNumber,
+        LogPosition lastPosition,
+        long cumulativeChunkBytes,
+        long catalogRecordNumber,
         Sha256 catalogHash,
         List<ChunkRef> chunks,
         Optional<Catalog> catalog) {
@@ -34,20 +34,24 @@ record JournalRecord(
     }
 
     JournalRecord nextWithChunks(List<ChunkRef> newChunks, long nowMillis) {
-        return next(newChunks.get(newChunks.size() - 1).last(), List.copyOf(newChunks), Optional.empty(), nowMillis);
+        return next(
+                newChunks.get(newChunks.size() - 1).lastPosition(),
+                List.copyOf(newChunks),
+                Optional.empty(),
+                nowMillis);
     }
 
     JournalRecord nextWithCatalog(LogPosition newLast, Catalog newCatalog, long nowMillis) {
         return next(newLast, List.of(), Optional.of(newCatalog), nowMillis);
     }
 
-    /** Returns the position just before the first log entry that this record adds, or {@code last} if none. */
+    /** Returns the position just before the first log entry that this record adds, or {@code lastPosition} if none. */
     LogPosition start() {
-        return chunks.isEmpty() ? last : chunks.get(0).previous();
+        return chunks.isEmpty() ? lastPosition : chunks.get(0).previousPosition();
     }
 
-    long chunkBytesAtStart() {
-        return chunkBytes - storedBytes(chunks);
+    long cumulativeChunkBytesAtStart() {
+        return cumulativeChunkBytes - storedBytes(chunks);
     }
 
     Sha256 hash() {
@@ -57,9 +61,9 @@ record JournalRecord(
     ByteBuffer encode() {
         FieldWriter out =
                 new FieldWriter().putLong(number).putHash(previousHash).putLong(writtenMillis);
-        last.encode(out);
-        return out.putLong(chunkBytes)
-                .putLong(catalogNumber)
+        lastPosition.encode(out);
+        return out.putLong(cumulativeChunkBytes)
+                .putLong(catalogRecordNumber)
                 .putHash(catalogHash)
                 .putList(chunks, ChunkRef::encode)
                 .putOptional(catalog, Catalog::encode)
@@ -87,8 +91,8 @@ record JournalRecord(
                 hash,
                 nowMillis,
                 newLast,
-                chunkBytes + storedBytes(newChunks),
-                catalog.isPresent() ? number : catalogNumber,
+                cumulativeChunkBytes + storedBytes(newChunks),
+                catalog.isPresent() ? number : catalogRecordNumber,
                 catalog.isPresent() ? hash : catalogHash,
                 newChunks,
                 newCatalog);

@@ -11,12 +11,12 @@ import java.util.Optional;
 record JournalSalvage(Journal journal) {
 
     boolean isEmpty() throws IOException {
-        return list(TimelineLayout.JOURNAL).peek().isEmpty();
+        return list(TimelineLayout.JOURNAL_DIRECTORY).peek().isEmpty();
     }
 
     /** Rebuilds the end of the journal from its newest intact catalog; empty if there is none. */
     Optional<JournalHead> rebuildHead() throws IOException {
-        List<Long> numbers = journal.objectNumbers(TimelineLayout.JOURNAL);
+        List<Long> numbers = journal.objectNumbers(TimelineLayout.JOURNAL_DIRECTORY);
         Optional<JournalRecord> newest = Optional.empty();
         for (int i = numbers.size() - 1; i >= 0; i--) {
             Optional<JournalRecord> record = find(numbers.get(i));
@@ -39,7 +39,7 @@ record JournalSalvage(Journal journal) {
         if (intact.number() == number) {
             return intact;
         }
-        LogPosition last = intact.last();
+        LogPosition last = intact.lastPosition();
         while (true) {
             Optional<Chunk> next = firstChunk(last.index() + 1, last.index() + 1);
             if (next.isEmpty() || !next.get().positionAt(last.index()).equals(last)) {
@@ -48,28 +48,28 @@ record JournalSalvage(Journal journal) {
                         Sha256.ZERO,
                         intact.writtenMillis(),
                         last,
-                        intact.chunkBytes(),
+                        intact.cumulativeChunkBytes(),
                         0,
                         Sha256.ZERO,
                         List.of(),
                         Optional.empty());
             }
-            last = next.get().last();
+            last = next.get().lastPosition();
         }
     }
 
     /** Returns the first intact record of the section that ends at or after the log index. */
     Optional<JournalRecord> firstRecord(JournalSection section, long index) throws IOException {
         Optional<JournalRecord> found = Optional.empty();
-        long low = section.firstRecord();
-        long high = section.lastRecord();
+        long low = section.firstRecordNumber();
+        long high = section.lastRecordNumber();
         while (low <= high) {
             long middle = (low + high) >>> 1;
             Optional<JournalRecord> probe = Optional.empty();
             for (long number = middle; number <= high && probe.isEmpty(); number++) {
-                probe = findHashVerified(number);
+                probe = findHashVerifiedRecord(number);
             }
-            if (probe.isPresent() && probe.get().last().index() < index) {
+            if (probe.isPresent() && probe.get().lastPosition().index() < index) {
                 low = probe.get().number() + 1;
             } else {
                 found = probe.isPresent() ? probe : found;
@@ -87,7 +87,7 @@ record JournalSalvage(Journal journal) {
     Optional<Chunk> firstChunk(long fromIndex, long toIndex) throws IOException {
         Optional<Chunk> first = Optional.empty();
         long limit = toIndex;
-        VerifiedStore.Listing listing = list(TimelineLayout.LOG);
+        VerifiedStore.Listing listing = list(TimelineLayout.LOG_DIRECTORY);
         for (var object = listing.next(); object.isPresent(); object = listing.next()) {
             String key = object.get().key();
             if (TimelineLayout.firstIndexOf(key).orElse(0) > limit) {
@@ -97,13 +97,13 @@ record JournalSalvage(Journal journal) {
                     TimelineLayout.numberOf(key).orElse(0) < fromIndex ? Optional.empty() : findChunk(key);
             if (chunk.isPresent() && first.isEmpty()) {
                 first = chunk;
-                limit = chunk.get().last().index();
+                limit = chunk.get().lastPosition().index();
             } else if (chunk.isPresent()) {
-                long from = chunk.get().previous().index() + 1;
+                long from = chunk.get().previousPosition().index() + 1;
                 if (!chunk.get()
                         .entriesBetween(from, limit)
                         .equals(first.orElseThrow()
-                                .entriesBetween(from, chunk.get().last().index()))) {
+                                .entriesBetween(from, chunk.get().lastPosition().index()))) {
                     throw new ArchiveException(
                             "The backup object " + key + " contradicts another one with the same entries,"
                                     + " and their journal record is damaged. Move the object that a clone of the broker group"
@@ -115,7 +115,7 @@ record JournalSalvage(Journal journal) {
     }
 
     /** Like {@link #find}, but also distrusts a record that its successor does not continue. */
-    private Optional<JournalRecord> findHashVerified(long number) throws IOException {
+    private Optional<JournalRecord> findHashVerifiedRecord(long number) throws IOException {
         Optional<Sha256> expected = find(number + 1).map(JournalRecord::previousHash);
         return find(number).filter(record -> expected.map(record.hash()::equals).orElse(true));
     }

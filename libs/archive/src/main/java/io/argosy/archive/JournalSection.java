@@ -9,10 +9,13 @@ import java.util.UUID;
  * @param lastIndex the last log entry to take from this section; an ancestor's later entries were written after the
  *     branch point
  */
-record JournalSection(UUID timeline, long firstRecord, long lastRecord, long lastIndex) {
+record JournalSection(UUID timeline, long firstRecordNumber, long lastRecordNumber, long lastIndex) {
 
     void encode(FieldWriter out) {
-        out.putUuid(timeline).putLong(firstRecord).putLong(lastRecord).putLong(lastIndex);
+        out.putUuid(timeline)
+                .putLong(firstRecordNumber)
+                .putLong(lastRecordNumber)
+                .putLong(lastIndex);
     }
 
     static JournalSection decode(FieldReader in) {

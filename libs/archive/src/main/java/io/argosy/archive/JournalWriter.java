@@ -23,7 +23,7 @@ public final class JournalWriter {
      * competitor because the next record number is already taken. After a long pause, the competitor's record may have
      * expired and been deleted, so the conflict would go unnoticed.
      */
-    private static final long HEAD_TRUSTED_MILLIS = 60_000;
+    private static final long CACHED_HEAD_TTL_MILLIS = 60_000;
 
     private final Timeline timeline;
     private final Journal journal;
@@ -80,8 +80,9 @@ public final class JournalWriter {
         }
         Chunk chunk = builder.build();
         String prefix = layout.chunkPrefix(
-                builder.previous().index() + 1, builder.last().index(), writerTerm);
-        return new ChunkRef(store.putPaced(prefix, chunk.encode(), pause), builder.previous(), builder.last());
+                builder.previousPosition().index() + 1, builder.lastPosition().index(), writerTerm);
+        return new ChunkRef(
+                store.putPaced(prefix, chunk.encode(), pause), builder.previousPosition(), builder.lastPosition());
     }
 
     /**
@@ -90,7 +91,7 @@ public final class JournalWriter {
      */
     public synchronized CommitResult commitChunks(List<ChunkRef> chunks, long nowMillis) throws IOException {
         for (int i = 1; i < chunks.size(); i++) {
-            if (!chunks.get(i).previous().equals(chunks.get(i - 1).last())) {
+            if (!chunks.get(i).previousPosition().equals(chunks.get(i - 1).lastPosition())) {
                 throw new IllegalArgumentException("the chunks are not consecutive: " + chunks);
             }
         }
@@ -98,7 +99,7 @@ public final class JournalWriter {
             if (chunks.isEmpty()) {
                 return CommitResult.COMMITTED;
             }
-            return chunks.get(0).previous().equals(head.last())
+            return chunks.get(0).previousPosition().equals(head.lastPosition())
                     ? append(head, head.record().nextWithChunks(chunks, nowMillis))
                     : CommitResult.CONFLICT;
         });
@@ -113,15 +114,15 @@ public final class JournalWriter {
      */
     public synchronized CommitResult commitGap(LogPosition resumeAfter, long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
-            if (resumeAfter.index() <= head.last().index()) {
+            if (resumeAfter.index() <= head.lastPosition().index()) {
                 return CommitResult.CONFLICT;
             }
             LogPosition resume = new LogPosition(
                     resumeAfter.index(),
                     resumeAfter.term(),
-                    Math.max(resumeAfter.timeMillis(), head.last().timeMillis()),
+                    Math.max(resumeAfter.timeMillis(), head.lastPosition().timeMillis()),
                     resumeAfter.payloadCrc());
-            Catalog catalog = head.catalog().withGap(new Gap(head.last(), resume));
+            Catalog catalog = head.catalog().withGap(new Gap(head.lastPosition(), resume));
             return append(head, head.record().nextWithCatalog(resume, catalog, nowMillis));
         });
     }
@@ -158,7 +159,7 @@ public final class JournalWriter {
                 return CommitResult.COMMITTED;
             }
             if (upload.index() < newestIndex
-                    || !head.containsRange(upload.neededFromIndex(), upload.index(), head.gaps())
+                    || !head.containsRange(upload.firstRequiredLogIndex(), upload.index(), head.gaps())
                     || !upload.baseCheckpoint()
                             .map(head.checkpoints()::contains)
                             .orElse(true)) {
@@ -173,7 +174,7 @@ public final class JournalWriter {
      * Backs up the cluster's user accounts as of a log index, unless they are unchanged. The call is rejected if the
      * backup already has a newer version of them.
      */
-    public synchronized CommitResult commitUsers(long index, ByteBuffer table, long nowMillis) throws IOException {
+    public synchronized CommitResult commitUserTable(long index, ByteBuffer table, long nowMillis) throws IOException {
         List<ByteBuffer> content = List.of(table);
         Sha256 hash = Sha256.of(content);
         return commit(nowMillis, head -> {
@@ -186,8 +187,8 @@ public final class JournalWriter {
             if (current.isPresent() && index < current.get().index()) {
                 return CommitResult.REJECTED;
             }
-            ObjectRef object = store.put(layout.prefix(TimelineLayout.USERS, index), content, hash);
-            return append(head, head.catalog().withUsers(new Catalog.UserTable(index, object)), nowMillis);
+            ObjectRef object = store.put(layout.prefix(TimelineLayout.USERS_DIRECTORY, index), content, hash);
+            return append(head, head.catalog().withUserTable(new Catalog.UserTable(index, object)), nowMillis);
         });
     }
 
@@ -218,26 +219,26 @@ public final class JournalWriter {
      */
     public Optional<String> findMissingFirstRecord() throws IOException {
         JournalHead head = head();
-        long first = head.catalog().retained().firstRecord();
-        if (journal.hasRecord(first) || !journal.hasRecord(head.number())) {
+        long first = head.catalog().retained().firstRecordNumber();
+        if (journal.hasRecord(first) || !journal.hasRecord(head.recordNumber())) {
             return Optional.empty();
         }
         // The record may have expired in the meantime. An expiry is committed before its objects are deleted.
         return journal.readHead(Optional.of(head))
-                .filter(newest -> newest.catalog().retained().firstRecord() == first)
-                .map(newest -> layout.record(first));
+                .filter(newest -> newest.catalog().retained().firstRecordNumber() == first)
+                .map(newest -> layout.journalRecordKey(first));
     }
 
     /** Writes a {@link HandOverMark} at the last backed-up entry. Versions below feature level 17 cannot read it. */
     public synchronized CommitResult commitHandOverMark(long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
-            OptionalLong index = OptionalLong.of(head.last().index());
+            OptionalLong index = OptionalLong.of(head.lastPosition().index());
             return append(head, head.catalog().withHandOverIndex(index), nowMillis);
         });
     }
 
     /** Appends a record without a {@link HandOverMark}. */
-    public synchronized CommitResult commitMarkWithdrawal(long nowMillis) throws IOException {
+    public synchronized CommitResult commitHandOverCancellation(long nowMillis) throws IOException {
         return commit(
                 nowMillis, head -> append(head, head.catalog().withHandOverIndex(OptionalLong.empty()), nowMillis));
     }
@@ -255,15 +256,16 @@ public final class JournalWriter {
         if (head.seal().isPresent()) {
             return CommitResult.SEALED;
         }
-        if (headCheckedMillis.isEmpty() || Math.abs(nowMillis - headCheckedMillis.getAsLong()) > HEAD_TRUSTED_MILLIS) {
+        if (headCheckedMillis.isEmpty()
+                || Math.abs(nowMillis - headCheckedMillis.getAsLong()) > CACHED_HEAD_TTL_MILLIS) {
             refresh();
             headCheckedMillis = OptionalLong.of(nowMillis);
         }
-        return head().number() == head.number() ? change.applyTo(head) : conflictOrSealed();
+        return head().recordNumber() == head.recordNumber() ? change.applyTo(head) : conflictOrSealedResult();
     }
 
     private CommitResult append(JournalHead head, Catalog catalog, long nowMillis) throws IOException {
-        return append(head, head.record().nextWithCatalog(head.last(), catalog, nowMillis));
+        return append(head, head.record().nextWithCatalog(head.lastPosition(), catalog, nowMillis));
     }
 
     private CommitResult append(JournalHead head, JournalRecord record) throws IOException {
@@ -271,30 +273,30 @@ public final class JournalWriter {
         // An emptied store would accept the new record, although nothing could be restored from it. The preceding
         // record may also be gone because another writer has continued the journal and expired that record.
         if (!journal.contains(head.record())) {
-            if (refresh().number() == head.number()) {
-                throw new LostJournalException(layout.record(head.number()));
+            if (refresh().recordNumber() == head.recordNumber()) {
+                throw new LostJournalException(layout.journalRecordKey(head.recordNumber()));
             }
-            return conflictOrSealed();
+            return conflictOrSealedResult();
         }
-        boolean created = journal.create(record);
+        boolean created = journal.tryCreateRecord(record);
         if (created) {
-            if (headMarkerNumber == head.number()) {
+            if (headMarkerNumber == head.recordNumber()) {
                 journal.writeHeadMarker(record.number());
-                store.delete(layout.headMarker(head.number()));
+                store.delete(layout.headMarkerKey(head.recordNumber()));
             } else {
-                journal.moveMarkerTo(record.number());
+                journal.moveHeadMarkerTo(record.number());
             }
             headMarkerNumber = record.number();
             timeline.advanceHead(head.withRecord(record));
-        } else if (refresh().number() == head.number()) {
-            throw new IOException(
-                    "the store reports that " + layout.record(record.number()) + " exists, but does not return it");
+        } else if (refresh().recordNumber() == head.recordNumber()) {
+            throw new IOException("the store reports that " + layout.journalRecordKey(record.number())
+                    + " exists, but does not return it");
         }
         headCheckedMillis = OptionalLong.of(record.writtenMillis());
-        return created ? CommitResult.COMMITTED : conflictOrSealed();
+        return created ? CommitResult.COMMITTED : conflictOrSealedResult();
     }
 
-    private CommitResult conflictOrSealed() {
+    private CommitResult conflictOrSealedResult() {
         return head().seal().isPresent() ? CommitResult.SEALED : CommitResult.CONFLICT;
     }
 

@@ -10,22 +10,23 @@ import java.util.UUID;
  *
  * @param startedMillis when the pass began
  * @param timeline the timeline of the journal record, which may be an ancestor
- * @param record the journal record that is being checked; 0 if the pass has ended
+ * @param recordNumber the journal record that is being checked; 0 if the pass has ended
  * @param checkedObjects how many of that record's objects are checked
  */
-record ScrubPosition(long startedMillis, UUID timeline, long record, int checkedObjects) {
+record ScrubPosition(long startedMillis, UUID timeline, long recordNumber, int checkedObjects) {
 
     ScrubPosition withRecord(UUID newTimeline, long newRecord) {
         return new ScrubPosition(startedMillis, newTimeline, newRecord, 0);
     }
 
     ScrubPosition nextObject() {
-        return new ScrubPosition(startedMillis, timeline, record, checkedObjects + 1);
+        return new ScrubPosition(startedMillis, timeline, recordNumber, checkedObjects + 1);
     }
 
     /** Returns the newest stored position; empty if there is none, or if it is unreadable, which only repeats a pass. */
     static Optional<ScrubPosition> load(Journal journal) throws IOException {
-        String key = journal.layout().scrubPosition(highestNumber(journal.objectNumbers(TimelineLayout.SCRUB)));
+        String key =
+                journal.layout().scrubPositionKey(highestNumber(journal.objectNumbers(TimelineLayout.SCRUB_DIRECTORY)));
         try {
             return Optional.of(FieldReader.decode(
                     key,
@@ -38,18 +39,18 @@ record ScrubPosition(long startedMillis, UUID timeline, long record, int checked
 
     /** Stores this position under the next number, and deletes the older ones. */
     void save(Journal journal) throws IOException {
-        List<Long> older = journal.objectNumbers(TimelineLayout.SCRUB);
+        List<Long> older = journal.objectNumbers(TimelineLayout.SCRUB_DIRECTORY);
         journal.store()
                 .create(
-                        journal.layout().scrubPosition(highestNumber(older) + 1),
+                        journal.layout().scrubPositionKey(highestNumber(older) + 1),
                         new FieldWriter()
                                 .putLong(startedMillis)
                                 .putUuid(timeline)
-                                .putLong(record)
+                                .putLong(recordNumber)
                                 .putInt(checkedObjects)
                                 .toBuffer());
         for (long number : older) {
-            journal.store().delete(journal.layout().scrubPosition(number));
+            journal.store().delete(journal.layout().scrubPositionKey(number));
         }
     }
 

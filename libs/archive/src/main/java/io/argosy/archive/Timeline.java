@@ -91,7 +91,7 @@ public final class Timeline {
         try {
             end = periodEnd.timeMillis() == timeMillis ? periodEnd : lastAtOrBefore(now, periodEnd, timeMillis);
         } catch (DamagedObjectException e) {
-            end = salvage(e).lastAtOrBefore(timeMillis).orElseThrow(() -> e);
+            end = salvageReaderOrThrow(e).lastAtOrBefore(timeMillis).orElseThrow(() -> e);
         }
         return planRestore(now, end.index(), end).orElseThrow();
     }
@@ -133,18 +133,18 @@ public final class Timeline {
         JournalSection section = now.sectionOf(index + 1);
         try {
             ChunkRef chunk = new ChunkCursor(journal, section, index + 1, Runnable::run).chunkOf(index + 1, section);
-            return chunk.previous().index() == index
-                    ? chunk.previous()
+            return chunk.previousPosition().index() == index
+                    ? chunk.previousPosition()
                     : readChunk(chunk).positionAt(index);
         } catch (DamagedObjectException e) {
             return index == now.start().index()
                     ? now.start()
-                    : salvage(e).read(index + 1, index + 1).previous();
+                    : salvageReaderOrThrow(e).read(index + 1, index + 1).previousPosition();
         }
     }
 
     /** Returns the newest copy of the user accounts. A restore uses it even when it restores an earlier time. */
-    public Optional<ByteBuffer> newestUsers() throws IOException {
+    public Optional<ByteBuffer> newestUserTable() throws IOException {
         Optional<Catalog.UserTable> users = refresh().catalog().users();
         while (users.isPresent()) {
             try {
@@ -188,7 +188,7 @@ public final class Timeline {
                     StandardOpenOption.WRITE)) {
                 long position = 0;
                 for (ObjectRef piece : file.pieces()) {
-                    if (!hasPiece(channel, position, piece)) {
+                    if (!fileContainsCheckpointPiece(channel, position, piece)) {
                         LocalFiles.write(channel, position, journal.store().read(piece));
                     }
                     position += piece.contentBytes();
@@ -212,7 +212,7 @@ public final class Timeline {
     }
 
     /** Returns the reader that works around the damage, or throws the damage if this is not a salvage. */
-    EntrySalvage salvage(DamagedObjectException damage) throws DamagedObjectException {
+    EntrySalvage salvageReaderOrThrow(DamagedObjectException damage) throws DamagedObjectException {
         if (!salvageMode) {
             throw damage;
         }
@@ -224,7 +224,7 @@ public final class Timeline {
     }
 
     void advanceHead(JournalHead newer) {
-        head.updateAndGet(current -> newer.number() > current.number() ? newer : current);
+        head.updateAndGet(current -> newer.recordNumber() > current.recordNumber() ? newer : current);
     }
 
     Chunk readChunk(ChunkRef chunk) throws IOException {
@@ -235,12 +235,12 @@ public final class Timeline {
             throws IOException {
         Optional<Checkpoint> checkpoint = now.checkpoints().stream()
                 .filter(candidate -> candidate.index() <= checkpointIndexMax
-                        && now.containsRange(candidate.neededFromIndex(), end.index(), now.gaps()))
+                        && now.containsRange(candidate.firstRequiredLogIndex(), end.index(), now.gaps()))
                 .reduce((older, newer) -> newer);
         if (checkpoint.isEmpty()) {
             return Optional.empty();
         }
-        LogPosition previous = positionAt(checkpoint.get().neededFromIndex() - 1);
+        LogPosition previous = positionAt(checkpoint.get().firstRequiredLogIndex() - 1);
         return Optional.of(new RestorePlan(checkpoint.get(), previous, end));
     }
 
@@ -253,10 +253,12 @@ public final class Timeline {
             // A parent timeline may have entries after the branch point. Stop at the section's last index to skip them.
             long lastIndex = Math.min(section.lastIndex(), periodEnd.index());
             JournalRecord record = journal.forSection(section)
-                    .search(section, last -> last.timeMillis() > timeMillis || last.index() >= lastIndex);
+                    .findFirstMatchingRecord(
+                            section, last -> last.timeMillis() > timeMillis || last.index() >= lastIndex);
             for (ChunkRef ref : record.chunks()) {
-                if (ref.last().timeMillis() > timeMillis && ref.previous().index() < lastIndex) {
-                    LogPosition end = ref.previous();
+                if (ref.lastPosition().timeMillis() > timeMillis
+                        && ref.previousPosition().index() < lastIndex) {
+                    LogPosition end = ref.previousPosition();
                     for (ArchivedEntry entry : readChunk(ref).entries()) {
                         if (entry.index() <= lastIndex && entry.timeMillis() > timeMillis) {
                             return end;
@@ -269,7 +271,8 @@ public final class Timeline {
         throw new ArchiveException("The journal of the backup timeline " + id() + " contradicts its catalog.");
     }
 
-    private static boolean hasPiece(FileChannel channel, long position, ObjectRef piece) throws IOException {
+    private static boolean fileContainsCheckpointPiece(FileChannel channel, long position, ObjectRef piece)
+            throws IOException {
         return channel.size() >= position + piece.contentBytes()
                 && Sha256.of(List.of(ByteBuffer.wrap(LocalFiles.read(channel, position, piece.contentBytes()))))
                         .equals(piece.hash());

@@ -13,13 +13,13 @@ import java.util.regex.Pattern;
  */
 record TimelineLayout(String groupDirectory, UUID timeline) {
 
-    static final String JOURNAL = "journal";
-    static final String HEAD = "head";
-    static final String LOG = "log";
-    static final String STATE = "state";
-    static final String MANIFEST = "manifest";
-    static final String USERS = "users";
-    static final String SCRUB = "scrub";
+    static final String JOURNAL_DIRECTORY = "journal";
+    static final String HEAD_MARKER_DIRECTORY = "head";
+    static final String LOG_DIRECTORY = "log";
+    static final String STATE_DIRECTORY = "state";
+    static final String MANIFEST_DIRECTORY = "manifest";
+    static final String USERS_DIRECTORY = "users";
+    static final String SCRUB_DIRECTORY = "scrub";
 
     private static final Pattern KEY_NUMBERS = Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
 
@@ -36,24 +36,24 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
         return root() + kind + "/";
     }
 
-    String record(long number) {
-        return directory(JOURNAL) + zeroPad(number);
+    String journalRecordKey(long number) {
+        return directory(JOURNAL_DIRECTORY) + zeroPad(number);
     }
 
-    String headMarker(long number) {
-        return directory(HEAD) + zeroPad(number);
+    String headMarkerKey(long number) {
+        return directory(HEAD_MARKER_DIRECTORY) + zeroPad(number);
     }
 
-    String scrubPosition(long number) {
-        return directory(SCRUB) + zeroPad(number);
+    String scrubPositionKey(long number) {
+        return directory(SCRUB_DIRECTORY) + zeroPad(number);
     }
 
-    String expiredMarker() {
+    String expiredMarkerKey() {
         return root() + "expired";
     }
 
     String chunkPrefix(long firstIndex, long lastIndex, long writerTerm) {
-        return directory(LOG) + zeroPad(firstIndex) + "-" + zeroPad(lastIndex) + "-" + writerTerm + "-";
+        return directory(LOG_DIRECTORY) + zeroPad(firstIndex) + "-" + zeroPad(lastIndex) + "-" + writerTerm + "-";
     }
 
     /** Returns the key prefix of a checkpoint piece, a manifest or a user table. */

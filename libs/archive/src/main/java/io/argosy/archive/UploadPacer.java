@@ -13,7 +13,7 @@ import java.util.List;
 final class UploadPacer {
 
     /** The bytes that are processed between two pauses, which takes less than half a millisecond. */
-    static final int STEP_BYTES = 256 << 10;
+    static final int BYTES_BETWEEN_PAUSES = 256 << 10;
 
     private final Runnable pause;
     private int stepBytes;
@@ -23,7 +23,7 @@ final class UploadPacer {
     }
 
     /** Returns the same hash as {@link Sha256#of}. */
-    static Sha256 hash(List<ByteBuffer> parts, Runnable pause) {
+    static Sha256 hashWithPauses(List<ByteBuffer> parts, Runnable pause) {
         UploadPacer pacer = new UploadPacer(pause);
         MessageDigest digest = Sha256.newDigest();
         for (ByteBuffer part : parts) {
@@ -44,11 +44,11 @@ final class UploadPacer {
 
     /** Pauses if the current step is complete, and returns how many of the wanted bytes may be processed next. */
     private int acquireBytes(int wantedBytes) {
-        if (stepBytes == STEP_BYTES) {
+        if (stepBytes == BYTES_BETWEEN_PAUSES) {
             stepBytes = 0;
             pause.run();
         }
-        return Math.min(wantedBytes, STEP_BYTES - stepBytes);
+        return Math.min(wantedBytes, BYTES_BETWEEN_PAUSES - stepBytes);
     }
 
     private final class PacedStream extends InputStream {

@@ -15,20 +15,20 @@ public record VerificationReport(List<VerifiedTimeline> timelines, List<Problem>
 
     /**
      * @param periods the periods that can be restored without any of the damaged objects
-     * @param objects the number of objects that were checked
+     * @param objectCount the number of objects that were checked
      */
-    public record VerifiedTimeline(JournalHead head, List<RestorablePeriod> periods, long objects) {}
+    public record VerifiedTimeline(JournalHead head, List<RestorablePeriod> periods, long objectCount) {}
 
     /**
      * A damaged object.
      *
      * @param problem a phrase that describes the damage, such as "is missing"
-     * @param affects the data that depends on the object, such as a range of entries and their times
+     * @param affectedData the data that depends on the object, such as a range of entries and their times
      */
-    public record Problem(String key, String problem, String affects) {
+    public record Problem(String key, String problem, String affectedData) {
         @Override
         public String toString() {
-            return key + " " + problem + " (affects " + affects + ")";
+            return key + " " + problem + " (affects " + affectedData + ")";
         }
     }
 

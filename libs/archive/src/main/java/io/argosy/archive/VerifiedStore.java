@@ -28,7 +28,7 @@ final class VerifiedStore {
     /** Creates an object, or returns false if the key exists. */
     boolean create(String key, ByteBuffer content) throws IOException {
         List<ByteBuffer> parts = List.of(content);
-        return store.create(key, Envelope.wrap(key, parts, Sha256.of(parts), keys.newest()));
+        return store.create(key, Envelope.wrap(key, parts, Sha256.of(parts), keys.newestKey()));
     }
 
     /**
@@ -45,13 +45,13 @@ final class VerifiedStore {
 
     /** @param pause runs between short steps of hashing, encrypting and writing the content */
     ObjectRef putPaced(String keyPrefix, List<ByteBuffer> content, Runnable pause) throws IOException {
-        return put(keyPrefix, content, UploadPacer.hash(content, pause), pause);
+        return put(keyPrefix, content, UploadPacer.hashWithPauses(content, pause), pause);
     }
 
     private ObjectRef put(String keyPrefix, List<ByteBuffer> content, Sha256 hash, Runnable pause) throws IOException {
         int contentBytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
         ObjectRef ref = new ObjectRef(keyPrefix + fingerprint(hash), contentBytes, hash);
-        ObjectContent stored = Envelope.wrap(ref.key(), content, hash, keys.newest());
+        ObjectContent stored = Envelope.wrap(ref.key(), content, hash, keys.newestKey());
         if (!store.create(ref.key(), UploadPacer.pace(stored, pause))) {
             if (find(ref.key()).isEmpty()) {
                 throw new IOException("the object " + ref.key() + " was deleted while it was being uploaded");
@@ -65,7 +65,7 @@ final class VerifiedStore {
      * newest encryption key, so the keys of an encrypted backup do not reveal the hash.
      */
     String fingerprint(Sha256 hash) {
-        return HexFormat.of().formatHex(keys.newest().derive("name", hash.bytes()), 0, 16);
+        return HexFormat.of().formatHex(keys.newestKey().derive("name", hash.bytes()), 0, 16);
     }
 
     /** Returns the content of an object, or empty if the key does not exist. */
@@ -75,7 +75,7 @@ final class VerifiedStore {
     }
 
     ByteBuffer read(String key) throws IOException {
-        return find(key).orElseThrow(() -> new DamagedObjectException(key, DamagedObjectException.MISSING));
+        return find(key).orElseThrow(() -> new DamagedObjectException(key, DamagedObjectException.MISSING_OBJECT_TEXT));
     }
 
     ByteBuffer read(ObjectRef ref) throws IOException {
@@ -90,7 +90,7 @@ final class VerifiedStore {
     Envelope.Blocks readBlocks(ObjectRef ref) throws IOException {
         int storedBytes = (int) ref.storedBytes();
         byte[] stored = store.get(ref.key(), 0, storedBytes)
-                .orElseThrow(() -> new DamagedObjectException(ref.key(), DamagedObjectException.MISSING));
+                .orElseThrow(() -> new DamagedObjectException(ref.key(), DamagedObjectException.MISSING_OBJECT_TEXT));
         return Envelope.unwrapBlocks(ref.key(), Arrays.copyOf(stored, storedBytes), keys);
     }
 
@@ -103,16 +103,16 @@ final class VerifiedStore {
             // The earlier read may have been wrong, or an earlier attempt may have succeeded.
             read(ref);
         } catch (DamagedObjectException damage) {
-            if (!damage.problem().equals(DamagedObjectException.MISSING)) {
+            if (!damage.problem().equals(DamagedObjectException.MISSING_OBJECT_TEXT)) {
                 // Keep the intact blocks unless the store accepts a write of this size. A leftover trial expires with
                 // the object.
                 String trial = ref.key() + "-0";
                 store.delete(trial);
-                store.create(trial, Envelope.wrap(trial, content, ref.hash(), keys.newest()));
+                store.create(trial, Envelope.wrap(trial, content, ref.hash(), keys.newestKey()));
                 store.delete(trial);
                 store.delete(ref.key());
             }
-            store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newest()));
+            store.create(ref.key(), Envelope.wrap(ref.key(), content, ref.hash(), keys.newestKey()));
             read(ref);
         }
         return true;

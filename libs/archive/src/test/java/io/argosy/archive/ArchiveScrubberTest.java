@@ -25,12 +25,12 @@ final class ArchiveScrubberTest {
     private static final ArchiveScrubber.Originals ORIGINALS = new ArchiveScrubber.Originals() {
         @Override
         public Optional<ChunkBuilder> entries(ChunkRef chunk) {
-            return Optional.of(
-                    SampleArchive.chunk("b", chunk.previous(), chunk.last().index()));
+            return Optional.of(SampleArchive.chunk(
+                    "b", chunk.previousPosition(), chunk.lastPosition().index()));
         }
 
         @Override
-        public Optional<ByteBuffer> users() {
+        public Optional<ByteBuffer> userTable() {
             return Optional.of(StandardCharsets.UTF_8.encode("alice"));
         }
     };
@@ -47,7 +47,7 @@ final class ArchiveScrubberTest {
         return new ArchiveScrubber(sample.writer, ORIGINALS);
     }
 
-    private static List<String> finishPass(ArchiveScrubber scrubber) throws IOException {
+    private static List<String> finishScrubPass(ArchiveScrubber scrubber) throws IOException {
         List<String> found = new ArrayList<>();
         while (scrubber.isDue(NOW)) {
             ArchiveScrubber.Step step = scrubber.scrubNext(NOW);
@@ -56,29 +56,30 @@ final class ArchiveScrubberTest {
         return found;
     }
 
-    private List<String> keys(String pattern) {
+    private List<String> keysMatching(String pattern) {
         return store.keys().stream()
                 .filter(Pattern.compile(pattern).asPredicate())
                 .toList();
     }
 
-    private byte[] bytes(String key) throws IOException {
+    private byte[] objectBytes(String key) throws IOException {
         return store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow();
     }
 
     @Test
     void everyDamagedObjectIsRepairedOrReportedOnce() throws IOException {
         Random random = new Random(Long.getLong("argosy.firstSeed", 1));
-        List<String> repairable = keys(SampleArchive.CHILD_TIMELINE + "/(log|users)/");
-        for (String key : keys("/(log|state|manifest)/|" + SampleArchive.CHILD_TIMELINE + "/(users|journal)/")) {
-            byte[] intact = bytes(key);
+        List<String> repairable = keysMatching(SampleArchive.CHILD_TIMELINE + "/(log|users)/");
+        for (String key :
+                keysMatching("/(log|state|manifest)/|" + SampleArchive.CHILD_TIMELINE + "/(users|journal)/")) {
+            byte[] intact = objectBytes(key);
             byte[] damaged = intact.clone();
             damaged[random.nextInt(damaged.length)] ^= 1;
             store.overwrite(key, damaged);
 
-            assertThat(finishPass(scrubber())).containsExactly(repairable.contains(key) ? "repaired " + key : key);
+            assertThat(finishScrubPass(scrubber())).containsExactly(repairable.contains(key) ? "repaired " + key : key);
 
-            assertThat(bytes(key)).isEqualTo(repairable.contains(key) ? intact : damaged);
+            assertThat(objectBytes(key)).isEqualTo(repairable.contains(key) ? intact : damaged);
             store.overwrite(key, intact);
         }
     }
@@ -92,46 +93,46 @@ final class ArchiveScrubberTest {
         sample.append(80).commitCheckpoint(80, 78).expire(80);
         List<String> kept = store.keys();
 
-        assertThat(finishPass(scrubber)).isEmpty();
+        assertThat(finishScrubPass(scrubber)).isEmpty();
         assertThat(store.keys()).isEqualTo(kept);
     }
 
     @Test
     void scrubContinuesIfTheStoreDeniesTheRepair() throws IOException {
-        List<String> chunks = keys(SampleArchive.CHILD_TIMELINE + "/log/");
+        List<String> chunks = keysMatching(SampleArchive.CHILD_TIMELINE + "/log/");
         chunks.forEach(key -> store.overwrite(key, new byte[1]));
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.DELETE
                 ? InMemoryStore.Fault.DROP_REQUEST
                 : InMemoryStore.Fault.NONE);
 
-        assertThat(finishPass(scrubber())).containsExactlyInAnyOrderElementsOf(chunks);
+        assertThat(finishScrubPass(scrubber())).containsExactlyInAnyOrderElementsOf(chunks);
     }
 
     @Test
     void corruptChunkIsKeptIfTheStoreIsFullOrSealed() throws IOException {
-        String chunk = keys(SampleArchive.CHILD_TIMELINE + "/log/").get(0);
+        String chunk = keysMatching(SampleArchive.CHILD_TIMELINE + "/log/").get(0);
         store.overwrite(chunk, new byte[1]);
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.CREATE
                 ? InMemoryStore.Fault.DROP_REQUEST
                 : InMemoryStore.Fault.NONE);
-        assertThat(finishPass(scrubber())).containsExactly(chunk);
+        assertThat(finishScrubPass(scrubber())).containsExactly(chunk);
 
         store.setFaults(InMemoryStore.FaultPolicy.NONE);
         sample.archive.seal(SampleArchive.CHILD_TIMELINE, new Seal(Seal.Reason.TAKE_OVER, new UUID(3, 3), NOW));
-        assertThat(finishPass(scrubber())).isEmpty();
+        assertThat(finishScrubPass(scrubber())).isEmpty();
 
-        assertThat(bytes(chunk)).hasSize(1);
+        assertThat(objectBytes(chunk)).hasSize(1);
     }
 
     @Test
     void repairWhoseResponseWasLostIsNotRepeated() throws IOException {
-        String chunk = keys(SampleArchive.CHILD_TIMELINE + "/log/").get(0);
+        String chunk = keysMatching(SampleArchive.CHILD_TIMELINE + "/log/").get(0);
         store.delete(chunk);
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.CREATE
                 ? InMemoryStore.Fault.DROP_RESPONSE
                 : InMemoryStore.Fault.NONE);
 
-        assertThat(finishPass(scrubber())).containsExactly("repaired " + chunk);
+        assertThat(finishScrubPass(scrubber())).containsExactly("repaired " + chunk);
     }
 
     @Test
@@ -140,7 +141,7 @@ final class ArchiveScrubberTest {
             store.delete(key);
         }
 
-        assertThatThrownBy(() -> finishPass(scrubber())).isInstanceOf(LostJournalException.class);
+        assertThatThrownBy(() -> finishScrubPass(scrubber())).isInstanceOf(LostJournalException.class);
         assertThat(store.keys()).isEmpty();
     }
 }

@@ -90,7 +90,7 @@ class DamageDetectionTest {
         new SampleArchive(clone, ArchiveKeys.NONE, "g1", tempDir).append(11).append(20);
         SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
         sample.append(10).append(20).append(30);
-        String key = new TimelineLayout("g1/", SampleArchive.TIMELINE).record(3);
+        String key = new TimelineLayout("g1/", SampleArchive.TIMELINE).journalRecordKey(3);
 
         store.overwrite(key, clone.get(key, 0, 10_000).orElseThrow());
 
@@ -150,9 +150,9 @@ class DamageDetectionTest {
         sample.append(10).commitCheckpoint(5, 1).append(20).append(30);
         TimelineLayout layout = new TimelineLayout("g1/", SampleArchive.TIMELINE);
 
-        store.delete(layout.record(5));
-        assertThatThrownBy(sample::timeline).hasMessageContaining(layout.record(5) + " is missing");
-        store.delete(layout.headMarker(5));
+        store.delete(layout.journalRecordKey(5));
+        assertThatThrownBy(sample::timeline).hasMessageContaining(layout.journalRecordKey(5) + " is missing");
+        store.delete(layout.headMarkerKey(5));
 
         assertThat(sample.timeline().planLatestRestore().end().index()).isEqualTo(20);
     }
@@ -192,7 +192,7 @@ class DamageDetectionTest {
                 plan = timeline.planFromEarlierCheckpoint(plan).orElseThrow(() -> e);
             }
         }
-        long from = plan.checkpoint().neededFromIndex();
+        long from = plan.checkpoint().firstRequiredLogIndex();
         long to = (timeMillis - SampleArchive.START_MILLIS) / 1_000;
         long forkIndex = timeline.head().parent().map(ForkPoint::index).orElse(to);
         List<ArchivedEntry> expected = new ArrayList<>(SampleArchive.entries("a", from, Math.min(to, forkIndex)));

@@ -60,7 +60,7 @@ class DirectoryStoreTest extends ObjectStoreContract {
 
         writer.append(5);
 
-        assertThat(timeline.refresh().last().index()).isEqualTo(5);
+        assertThat(timeline.refresh().lastPosition().index()).isEqualTo(5);
     }
 
     @ParameterizedTest

@@ -54,7 +54,7 @@ class EncryptionTest {
         new Random(1).nextBytes(bytes);
         List<ByteBuffer> parts = List.of(ByteBuffer.wrap(bytes));
         ObjectContent object = Envelope.wrap(
-                "g1/a", parts, Sha256.of(parts), SampleArchive.keys().newest());
+                "g1/a", parts, Sha256.of(parts), SampleArchive.keys().newestKey());
 
         byte[] byteByByte = new byte[object.sizeBytes()];
         InputStream stream = object.open();
@@ -120,13 +120,13 @@ class EncryptionTest {
     @Test
     void probeObjectIsFoundOnlyWithTheSameStoreAndKey() throws IOException {
         UUID id = new UUID(5, 5);
-        archive(NEW_KEY).writeProbe(id);
+        archive(NEW_KEY).writeProbeObject(id);
 
-        assertThat(archive(NEW_KEY).hasProbe(id)).isTrue();
-        assertThatThrownBy(() -> new Archive(store, ArchiveKeys.NONE, "g1").hasProbe(id))
+        assertThat(archive(NEW_KEY).hasProbeObject(id)).isTrue();
+        assertThatThrownBy(() -> new Archive(store, ArchiveKeys.NONE, "g1").hasProbeObject(id))
                 .hasMessageContaining("but no key file is configured");
-        archive(NEW_KEY).deleteProbe(id);
-        assertThat(archive(NEW_KEY).hasProbe(id)).isFalse();
+        archive(NEW_KEY).deleteProbeObject(id);
+        assertThat(archive(NEW_KEY).hasProbeObject(id)).isFalse();
     }
 
     @Test

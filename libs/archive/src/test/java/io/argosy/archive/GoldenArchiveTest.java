@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GoldenArchiveTest {
 
     private static final Path GOLDEN_FILE = Path.of("src/test/resources/golden/version-1.txt");
-    private static final Path LEVEL_17_FILE = GOLDEN_FILE.resolveSibling("level-17.txt");
+    private static final Path FORMAT_LEVEL_17_FILE = GOLDEN_FILE.resolveSibling("level-17.txt");
 
     @TempDir
     Path tempDir;
@@ -42,7 +42,7 @@ class GoldenArchiveTest {
         assertThat(tempDir.resolve("CURRENT")).hasContent("state 45");
         assertThat(SampleArchive.read(timeline, 41, 55)).isEqualTo(SampleArchive.entries("a", 41, 55));
         assertThat(SampleArchive.read(timeline, 56, plan.end().index())).isEqualTo(SampleArchive.entries("b", 56, 58));
-        assertThat(timeline.newestUsers()).contains(StandardCharsets.UTF_8.encode("alice"));
+        assertThat(timeline.newestUserTable()).contains(StandardCharsets.UTF_8.encode("alice"));
     }
 
     @Test
@@ -56,15 +56,15 @@ class GoldenArchiveTest {
     }
 
     @Test
-    void handOverMarkAndScrubPositionKeepTheirLayout() throws IOException {
+    void handOverMarkerAndScrubPositionKeepTheirBinaryFormat() throws IOException {
         InMemoryStore store = new InMemoryStore();
         SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "plain", tempDir).append(5);
         ScrubPosition position = new ScrubPosition(sample.now(), SampleArchive.TIMELINE, 2, 1);
         sample.writer.commitHandOverMark(sample.now());
         position.save(sample.timeline().journal());
-        assertMatchesGolden(store, LEVEL_17_FILE);
+        assertMatchesGolden(store, FORMAT_LEVEL_17_FILE);
 
-        Timeline timeline = new Archive(load(LEVEL_17_FILE), ArchiveKeys.NONE, "plain")
+        Timeline timeline = new Archive(load(FORMAT_LEVEL_17_FILE), ArchiveKeys.NONE, "plain")
                 .currentTimeline()
                 .orElseThrow();
 
@@ -75,7 +75,7 @@ class GoldenArchiveTest {
     @Test
     void newerFormatVersionIsReportedAsNeedingAnUpgradeNotAsCorruption() throws IOException {
         List<ByteBuffer> content = List.of(ByteBuffer.allocate(1));
-        byte[] stored = Envelope.wrap("g1/a", content, Sha256.of(content), ArchiveKeys.NONE.newest())
+        byte[] stored = Envelope.wrap("g1/a", content, Sha256.of(content), ArchiveKeys.NONE.newestKey())
                 .open()
                 .readAllBytes();
         CRC32C crc = new CRC32C();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HandOverMarkTest {
 
     private static final HandOverMark MARK = new HandOverMark("g1", TIMELINE, 5);
-    private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, SUCCESSOR.groupUuid(), 0);
+    private static final Seal TAKE_OVER_SEAL = new Seal(Seal.Reason.TAKE_OVER, SUCCESSOR.groupUuid(), 0);
 
     private final InMemoryStore store = new InMemoryStore();
     private SampleArchive sample;
@@ -28,31 +28,34 @@ class HandOverMarkTest {
     }
 
     @Test
-    void markSurvivesLaterRecordsAndATakeOverButIsNotInherited() throws IOException {
+    void markSurvivesLaterRecordsAndATakeOverButChildTimelinesDoNotInheritIt() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
         sample.append(9).commitCheckpoint(9, 8).commitUsers(9, "alice").expire(9);
 
-        assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).contains(TAKE_OVER);
+        assertThat(sample.archive.sealIfHandOverActive(MARK, TAKE_OVER_SEAL).seal())
+                .contains(TAKE_OVER_SEAL);
 
-        assertThat(MARK.isActiveIn(withdraw())).isTrue();
+        assertThat(MARK.isActiveIn(cancelHandOver())).isTrue();
         assertThat(sample.takeOver(9).timeline().head().handOverIndex()).isEmpty();
     }
 
     @Test
-    void sealingAtAWithdrawnMarkFailsEvenAfterAnotherHandOver() throws IOException {
+    void sealingWithTheMarkOfACancelledHandOverFailsEvenAfterANewHandOver() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
-        assertThat(withdraw().handOverIndex()).isEmpty();
-        assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).isEmpty();
+        assertThat(cancelHandOver().handOverIndex()).isEmpty();
+        assertThat(sample.archive.sealIfHandOverActive(MARK, TAKE_OVER_SEAL).seal())
+                .isEmpty();
 
         sample.writer.refresh();
         sample.append(9).writer.commitHandOverMark(sample.now());
 
-        assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).isEmpty();
+        assertThat(sample.archive.sealIfHandOverActive(MARK, TAKE_OVER_SEAL).seal())
+                .isEmpty();
     }
 
     @Test
-    void withdrawalFencesAnInFlightMarkWrite() throws IOException {
-        withdraw();
+    void cancellingAHandOverFencesAnInFlightWriteOfItsMark() throws IOException {
+        cancelHandOver();
 
         assertThat(sample.writer.commitHandOverMark(sample.now())).isEqualTo(CommitResult.CONFLICT);
     }
@@ -62,7 +65,8 @@ class HandOverMarkTest {
         sample.writer.commitHandOverMark(sample.now());
         sample.archive.seal(TIMELINE, new Seal(Seal.Reason.RECOVERY, OWNER.groupUuid(), 0));
 
-        assertThat(MARK.isActiveIn(sample.archive.sealAtMark(MARK, TAKE_OVER))).isFalse();
+        assertThat(MARK.isActiveIn(sample.archive.sealIfHandOverActive(MARK, TAKE_OVER_SEAL)))
+                .isFalse();
     }
 
     @Test
@@ -74,7 +78,7 @@ class HandOverMarkTest {
         assertThatThrownBy(() -> HandOverMark.parse("g1:" + TIMELINE)).hasMessageContaining("not a hand-over mark");
     }
 
-    private JournalHead withdraw() throws IOException {
+    private JournalHead cancelHandOver() throws IOException {
         return sample.archive.withdrawHandOverMark(TIMELINE, sample.now());
     }
 }

@@ -26,7 +26,7 @@ public final class InMemoryStore implements ObjectStore {
         DROP_REQUEST,
         /** The request takes effect and then fails. */
         DROP_RESPONSE,
-        /** The request fails now and takes effect in {@link InMemoryStore#deliverDelayed()}. */
+        /** The request fails now and takes effect in {@link InMemoryStore#runDelayedRequests()}. */
         DELAY,
         /** The request is executed twice, and the caller gets the second response. */
         REPEAT
@@ -70,7 +70,7 @@ public final class InMemoryStore implements ObjectStore {
     }
 
     /** Executes the delayed requests of all views, oldest first. */
-    public void deliverDelayed() {
+    public void runDelayedRequests() {
         synchronized (objects) {
             delayedRequests.forEach(Runnable::run);
             delayedRequests.clear();

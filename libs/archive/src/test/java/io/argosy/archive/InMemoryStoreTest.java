@@ -26,7 +26,7 @@ class InMemoryStoreTest extends ObjectStoreContract {
         assertThat(faulty.create("REPEAT", new byte[0])).isFalse();
 
         assertThat(store.keys()).containsExactly("DROP_RESPONSE", "REPEAT");
-        store.deliverDelayed();
+        store.runDelayedRequests();
         assertThat(store.keys()).containsExactly("DELAY", "DROP_RESPONSE", "REPEAT");
     }
 }

@@ -40,7 +40,7 @@ class JournalWriterTest {
         sample.append(5);
         assertThat(commit(clone, "clone", 3, 0)).isEqualTo(CommitResult.CONFLICT);
 
-        LogPosition last = clone.head().last();
+        LogPosition last = clone.head().lastPosition();
 
         assertThat(last.matches(entry("a", 5).term(), entry("a", 5).payloadCrc()))
                 .isTrue();
@@ -53,7 +53,7 @@ class JournalWriterTest {
         sample.append(5);
         Seal seal = new Seal(Seal.Reason.TAKE_OVER, new UUID(9, 9), timeOf(6));
 
-        assertThat(sample.archive.seal(TIMELINE, seal).last().index()).isEqualTo(5);
+        assertThat(sample.archive.seal(TIMELINE, seal).lastPosition().index()).isEqualTo(5);
 
         assertThat(commit(sample.writer, "a", 8, timeOf(7))).isEqualTo(CommitResult.SEALED);
         assertThat(sample.archive
@@ -63,13 +63,13 @@ class JournalWriterTest {
     }
 
     @Test
-    void writerIsFencedByASealAtTheNumberOfItsLostRecord() throws IOException {
+    void writerIsFencedWhenASealRecordTakesThePlaceOfItsLostRecord() throws IOException {
         Journal journal = sample.timeline().journal();
         JournalWriter sealer = secondWriter();
         assertThat(commit(sealer, "a", 3, timeOf(3))).isEqualTo(CommitResult.COMMITTED);
         sample.writer.refresh();
         sample.append(5);
-        store.delete(journal.layout().record(sample.writer.head().number()));
+        store.delete(journal.layout().journalRecordKey(sample.writer.head().recordNumber()));
         Seal seal = new Seal(Seal.Reason.TAKE_OVER, new UUID(9, 9), timeOf(3));
         assertThat(sealer.commitSeal(seal)).isEqualTo(CommitResult.COMMITTED);
 
@@ -79,12 +79,12 @@ class JournalWriterTest {
     }
 
     @Test
-    void timelineWhoseUsersAreMissingCanBeForked() throws IOException {
+    void timelineWithAMissingUserTableCanBeForked() throws IOException {
         sample.append(5).commitCheckpoint(5, 1).commitUsers(5, "alice");
         store.delete(
                 sample.writer.head().catalog().users().orElseThrow().object().key());
 
-        assertThat(sample.takeOver(5).timeline().newestUsers()).isEmpty();
+        assertThat(sample.takeOver(5).timeline().newestUserTable()).isEmpty();
     }
 
     @Test
@@ -102,11 +102,11 @@ class JournalWriterTest {
     @Test
     void pausedWriterDoesNotReuseAnExpiredRecordNumber() throws IOException {
         JournalWriter paused = writerWhoseRecordsExpired();
-        List<String> records = keys("/journal/");
+        List<String> records = keysContaining("/journal/");
 
         assertThat(commit(paused, "a", 4, timeOf(100))).isEqualTo(CommitResult.CONFLICT);
 
-        assertThat(keys("/journal/")).isEqualTo(records);
+        assertThat(keysContaining("/journal/")).isEqualTo(records);
     }
 
     @Test
@@ -126,7 +126,7 @@ class JournalWriterTest {
 
         assertThat(objectNumbers("/journal/"))
                 .doesNotContain(1L)
-                .contains(checking.head().number());
+                .contains(checking.head().recordNumber());
         assertThat(checking.findMissingFirstRecord()).isEmpty();
     }
 
@@ -162,7 +162,7 @@ class JournalWriterTest {
         sample.uploadCheckpoint(sample.writer, 15, 1);
         sample.commitCheckpoint(30, 25).commitUsers(30, "new").append(40).commitCheckpoint(40, 25);
         ChunkRef inFlight = sample.writer.upload(
-                SampleArchive.chunk("a", sample.writer.head().last(), 45), 1);
+                SampleArchive.chunk("a", sample.writer.head().lastPosition(), 45), 1);
         CheckpointUpload uploaded = sample.uploadCheckpoint(sample.writer, 45, 25);
         long sizeBefore = sample.writer.head().sizeBytes();
 
@@ -177,7 +177,7 @@ class JournalWriterTest {
         assertThat(objectNumbers("/state/")).containsExactly(10L, 30L, 40L, 45L);
         assertThat(objectNumbers("/users/")).containsExactly(30L);
         assertThat(objectNumbers("/journal/").get(0)).isEqualTo(6);
-        assertThat(objectNumbers("/head/")).containsExactly(sample.writer.head().number());
+        assertThat(objectNumbers("/head/")).containsExactly(sample.writer.head().recordNumber());
         assertThat(sample.writer.commitChunks(List.of(inFlight), sample.now())).isEqualTo(CommitResult.COMMITTED);
         assertThat(sample.writer.commitCheckpoint(uploaded, sample.now())).isEqualTo(CommitResult.COMMITTED);
         assertThat(sample.archive.verify(true, VerificationProgress.NONE).problems())
@@ -195,12 +195,12 @@ class JournalWriterTest {
         assertThat(sample.archive.deleteExpiredTimelines(timeOf(59))).isZero();
         assertThat(sample.archive.deleteExpiredTimelines(timeOf(80))).isPositive();
 
-        assertThat(keys(TIMELINE.toString())).containsExactly("g1/" + TIMELINE + "/expired");
+        assertThat(keysContaining(TIMELINE.toString())).containsExactly("g1/" + TIMELINE + "/expired");
         assertThat(sample.archive.verify(true, VerificationProgress.NONE).problems())
                 .isEmpty();
         assertThatThrownBy(() -> commit(oldSite, "a", 61, timeOf(500))).isInstanceOf(ExpiredTimelineException.class);
         assertThatThrownBy(() -> sample.archive.openWriter(
-                        TIMELINE, OWNER, oldSite.head().last(), 0))
+                        TIMELINE, OWNER, oldSite.head().lastPosition(), 0))
                 .isInstanceOf(ExpiredTimelineException.class);
     }
 
@@ -215,7 +215,7 @@ class JournalWriterTest {
         Archive archive = new Archive(overwriting, ArchiveKeys.NONE, "g1");
         UUID id = SampleArchive.CHILD_TIMELINE;
 
-        assertThatThrownBy(() -> archive.writeProbe(id)).hasMessageContaining("overwrote an existing object");
+        assertThatThrownBy(() -> archive.writeProbeObject(id)).hasMessageContaining("overwrote an existing object");
         assertThatThrownBy(() -> archive.openWriter(id, OWNER, new LogPosition(0, 0, 0, 0), 0))
                 .hasMessageContaining("overwrote an existing object");
         assertThatThrownBy(() -> archive.seal(TIMELINE, new Seal(Seal.Reason.TAKE_OVER, id, 0)))
@@ -243,8 +243,8 @@ class JournalWriterTest {
                     writers[slot] = faulty.resumeWriter(TIMELINE, OWNER).orElseThrow();
                 }
                 takeRandomStep(writers[slot], random, timeOf(step));
-                acknowledged =
-                        Math.max(acknowledged, writers[slot].head().last().index());
+                acknowledged = Math.max(
+                        acknowledged, writers[slot].head().lastPosition().index());
             } catch (DamagedObjectException e) {
                 // An outdated writer may look for an object that another writer has expired.
                 writers[slot] = null;
@@ -252,7 +252,7 @@ class JournalWriterTest {
                 assertThat(e).hasMessageContaining("injected fault");
             }
             if (step % 10 == 9) {
-                store.deliverDelayed();
+                store.runDelayedRequests();
                 assertThat(sample.archive
                                 .verify(true, VerificationProgress.NONE)
                                 .problems())
@@ -264,21 +264,22 @@ class JournalWriterTest {
         Timeline timeline = sample.timeline();
         JournalHead head = timeline.head();
         assertThat(head.start().index()).isPositive();
-        assertThat(head.last().index()).isGreaterThanOrEqualTo(acknowledged);
+        assertThat(head.lastPosition().index()).isGreaterThanOrEqualTo(acknowledged);
         assertThat(SampleArchive.read(
-                        timeline, head.start().index() + 1, head.last().index()))
-                .isEqualTo(entries("a", head.start().index() + 1, head.last().index()));
+                        timeline, head.start().index() + 1, head.lastPosition().index()))
+                .isEqualTo(entries(
+                        "a", head.start().index() + 1, head.lastPosition().index()));
     }
 
     private void takeRandomStep(JournalWriter writer, Random random, long nowMillis) throws IOException {
-        long last = writer.head().last().index();
+        long last = writer.head().lastPosition().index();
         switch (random.nextInt(8)) {
             case 0 ->
                 writer.commitCheckpoint(
                         sample.uploadCheckpoint(writer, Math.max(1, last), Math.max(1, last - 9)), nowMillis);
             case 1 -> writer.commitExpiry(timeOf(last - 100), nowMillis);
             case 2 -> writer.deleteGarbage(5);
-            case 3 -> writer.commitUsers(last, StandardCharsets.UTF_8.encode("users " + last / 20), nowMillis);
+            case 3 -> writer.commitUserTable(last, StandardCharsets.UTF_8.encode("users " + last / 20), nowMillis);
             default -> commit(writer, "a", last + 1 + random.nextInt(5), nowMillis);
         }
     }
@@ -299,16 +300,16 @@ class JournalWriterTest {
     private static CommitResult commit(JournalWriter writer, String history, long last, long nowMillis)
             throws IOException {
         ChunkRef chunk =
-                writer.upload(SampleArchive.chunk(history, writer.head().last(), last), 1);
+                writer.upload(SampleArchive.chunk(history, writer.head().lastPosition(), last), 1);
         return writer.commitChunks(List.of(chunk), nowMillis);
     }
 
-    private List<String> keys(String part) {
+    private List<String> keysContaining(String part) {
         return store.keys().stream().filter(key -> key.contains(part)).toList();
     }
 
     private List<Long> objectNumbers(String directory) {
-        return keys(directory).stream()
+        return keysContaining(directory).stream()
                 .map(key -> TimelineLayout.numberOf(key).orElseThrow())
                 .toList();
     }

@@ -126,6 +126,6 @@ public abstract class ObjectStoreContract {
         assertThat(SampleArchive.read(sample.timeline(), 12, 19)).isEqualTo(SampleArchive.entries("a", 12, 19));
         assertThat(sample.archive.verify(false, VerificationProgress.NONE).problems())
                 .isEmpty();
-        assertThat(Archive.groups(store())).containsExactly("g1");
+        assertThat(Archive.listBrokerGroups(store())).containsExactly("g1");
     }
 }

@@ -81,7 +81,7 @@ final class SalvageTest {
     @Test
     void largeChunkLosesOnlyTheEntriesInItsDamagedBlocks() throws IOException {
         SampleArchive sample = sample();
-        ChunkBuilder chunk = new ChunkBuilder(sample.writer.head().last());
+        ChunkBuilder chunk = new ChunkBuilder(sample.writer.head().lastPosition());
         Random random = new Random(1);
         for (int index = 1; index <= 8; index++) {
             byte[] payload = new byte[40_000];
@@ -106,7 +106,7 @@ final class SalvageTest {
     void restoreTimeIsResolvedDespiteAMissingJournalRecord() throws IOException {
         SampleArchive sample =
                 sample().append(5).commitCheckpoint(4, 1).append(10).append(15);
-        store.delete(sample.timeline().journal().layout().record(4));
+        store.delete(sample.timeline().journal().layout().journalRecordKey(4));
 
         assertThat(salvageTimeline(sample)
                         .planRestoreAt(SampleArchive.timeOf(8))
@@ -118,8 +118,8 @@ final class SalvageTest {
     @Test
     void chunkFromAClonedArchiveIsRejected() throws IOException {
         SampleArchive sample = sample().append(5);
-        sample.writer.upload(SampleArchive.chunk("clone", sample.writer.head().last(), 8), 1);
-        store.delete(sample.append(10).append(15).timeline().journal().layout().record(3));
+        sample.writer.upload(SampleArchive.chunk("clone", sample.writer.head().lastPosition(), 8), 1);
+        store.delete(sample.append(10).append(15).timeline().journal().layout().journalRecordKey(3));
 
         assertThatThrownBy(() -> SampleArchive.read(salvageTimeline(sample), 1, 15))
                 .hasMessageContaining("contradicts");

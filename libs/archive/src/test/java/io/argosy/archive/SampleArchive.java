@@ -102,11 +102,11 @@ public final class SampleArchive {
     /** Commits one record with a chunk that ends at each index. */
     public SampleArchive append(long... lastIndexes) throws IOException {
         List<ChunkRef> chunks = new ArrayList<>();
-        LogPosition previous = writer.head().last();
+        LogPosition previous = writer.head().lastPosition();
         for (long last : lastIndexes) {
             ChunkRef chunk = writer.upload(chunk(historyLabel, previous, last), 1);
             chunks.add(chunk);
-            previous = chunk.last();
+            previous = chunk.lastPosition();
         }
         return assertCommitted(writer.commitChunks(chunks, now()));
     }
@@ -116,7 +116,7 @@ public final class SampleArchive {
     }
 
     SampleArchive commitUsers(long index, String table) throws IOException {
-        return assertCommitted(writer.commitUsers(index, StandardCharsets.UTF_8.encode(table), now()));
+        return assertCommitted(writer.commitUserTable(index, StandardCharsets.UTF_8.encode(table), now()));
     }
 
     public SampleArchive commitCheckpoint(long index, long neededFrom) throws IOException {
@@ -131,7 +131,7 @@ public final class SampleArchive {
         Files.writeString(directory.resolve("CURRENT"), "state " + index);
         CheckpointUpload upload = through.beginCheckpoint(index, neededFrom, directory, 1, true);
         while (upload.uploadNext()) {
-            assertThat(upload.doneBytes()).isLessThanOrEqualTo(upload.totalBytes());
+            assertThat(upload.processedBytes()).isLessThanOrEqualTo(upload.totalBytes());
         }
         return upload;
     }
@@ -154,7 +154,7 @@ public final class SampleArchive {
     }
 
     long now() {
-        return writer.head().last().timeMillis();
+        return writer.head().lastPosition().timeMillis();
     }
 
     private SampleArchive assertCommitted(CommitResult result) {

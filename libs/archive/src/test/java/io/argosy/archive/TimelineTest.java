@@ -44,15 +44,15 @@ class TimelineTest {
         for (long index = 8; index <= 70; index = index == 30 ? 45 : index + 1) {
             for (long extraMillis : index == 30 || index == 70 ? List.of(0L) : List.of(0L, 999L)) {
                 RestorePlan plan = child.planRestoreAt(timeOf(index) + extraMillis);
-                long from = plan.checkpoint().neededFromIndex();
+                long from = plan.checkpoint().firstRequiredLogIndex();
                 List<ArchivedEntry> expected = new ArrayList<>(entries("a", from, Math.min(index, 55)));
                 expected.addAll(entries("b", 56, index));
 
                 assertThat(plan.end().index()).isEqualTo(index);
                 assertThat(plan.checkpoint().index())
                         .isEqualTo(index >= 62 ? 62 : index >= 45 ? 45 : index >= 20 ? 20 : 8);
-                assertThat(plan.previous().index()).isEqualTo(from - 1);
-                assertThat(plan.previous().term())
+                assertThat(plan.positionBeforeFirstEntry().index()).isEqualTo(from - 1);
+                assertThat(plan.positionBeforeFirstEntry().term())
                         .isEqualTo(from == 1 ? 0 : entry("a", from - 1).term());
                 assertThat(SampleArchive.read(child, from, index)).isEqualTo(expected);
             }
@@ -88,7 +88,7 @@ class TimelineTest {
     @Test
     void missingOrDecreasingTimestampsAreClampedToThePreviousEntry() throws IOException {
         sample.append(2).commitCheckpoint(1, 1);
-        ChunkBuilder chunk = new ChunkBuilder(sample.writer.head().last());
+        ChunkBuilder chunk = new ChunkBuilder(sample.writer.head().lastPosition());
         chunk.add(new ArchivedEntry(3, 1, (byte) 1, 0, 0, ByteBuffer.allocate(0)));
         chunk.add(new ArchivedEntry(4, 1, (byte) 3, timeOf(1), 0, ByteBuffer.allocate(0)));
         chunk.add(entry("a", 5));
@@ -113,7 +113,7 @@ class TimelineTest {
         assertThat(SampleArchive.drain(reader, read)).isEqualTo(new EntryReader.Unavailable(17));
         assertThat(read).isEqualTo(entries("a", 4, 16));
 
-        assertThat(timeline.planLatestRestore().previous())
+        assertThat(timeline.planLatestRestore().positionBeforeFirstEntry())
                 .isEqualTo(entry("a", 20).position());
         sample.takeOver(25);
         assertThat(SampleArchive.drain(timeline.read(21, Long.MAX_VALUE, Runnable::run), read))
@@ -220,13 +220,13 @@ class TimelineTest {
 
         sample.takeOver(10);
 
-        assertThat(sample.timeline().newestUsers()).contains(StandardCharsets.UTF_8.encode("alice"));
-        assertThat(sample.commitUsers(11, "carol").timeline().newestUsers())
+        assertThat(sample.timeline().newestUserTable()).contains(StandardCharsets.UTF_8.encode("alice"));
+        assertThat(sample.commitUsers(11, "carol").timeline().newestUserTable())
                 .contains(StandardCharsets.UTF_8.encode("carol"));
     }
 
     @Test
-    void unrelatedOpenTimelinesAreNeverChosenSilently() throws IOException {
+    void multipleUnrelatedOpenTimelinesAreReportedAsAmbiguous() throws IOException {
         sample.archive.openWriter(
                 SampleArchive.CHILD_TIMELINE, SampleArchive.SUCCESSOR, new LogPosition(0, 0, 0, 0), 0);
 
@@ -241,6 +241,6 @@ class TimelineTest {
 
         new SampleArchive(files, ArchiveKeys.NONE, group, tempDir);
 
-        assertThat(Archive.groups(files)).containsExactly(group);
+        assertThat(Archive.listBrokerGroups(files)).containsExactly(group);
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.archive;
 
-import static io.argosy.archive.UploadPacer.STEP_BYTES;
+import static io.argosy.archive.UploadPacer.BYTES_BETWEEN_PAUSES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class UploadPacerTest {
 
-    private final byte[] bytes = new byte[3 * STEP_BYTES + 100];
+    private final byte[] bytes = new byte[3 * BYTES_BETWEEN_PAUSES + 100];
     private int pauses;
 
     UploadPacerTest() {
@@ -26,7 +26,7 @@ final class UploadPacerTest {
                 ByteBuffer.wrap(bytes, 10, bytes.length - 20),
                 ByteBuffer.wrap(bytes, bytes.length - 10, 10));
 
-        Sha256 hash = UploadPacer.hash(parts, () -> pauses++);
+        Sha256 hash = UploadPacer.hashWithPauses(parts, () -> pauses++);
 
         assertThat(hash).isEqualTo(Sha256.of(List.of(ByteBuffer.wrap(bytes)))).isEqualTo(Sha256.of(parts));
         assertThat(pauses).isEqualTo(3);

@@ -17,29 +17,29 @@ import java.util.concurrent.ConcurrentHashMap;
 /** An HTTP/2 connection on loopback whose gRPC calls announce a request and never finish it. */
 public final class StalledStreams implements AutoCloseable {
 
-    private static final int DATA = 0;
-    private static final int HEADERS = 1;
+    private static final int DATA_FRAME_TYPE = 0;
+    private static final int HEADERS_FRAME_TYPE = 1;
     private static final int RST_STREAM = 3;
-    private static final int SETTINGS = 4;
+    private static final int SETTINGS_FRAME_TYPE = 4;
     private static final int WINDOW_UPDATE = 8;
     private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
 
     private final Socket socket;
-    private final Thread reader = new Thread(this::read, "stalled-streams");
+    private final Thread reader = new Thread(this::readFrames, "stalled-streams");
     private final Set<Integer> endedStreams = ConcurrentHashMap.newKeySet();
-    private int nextStream = 1;
+    private int nextStreamId = 1;
 
     public StalledStreams(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
-        frame(SETTINGS, 0, 0, new byte[0]);
+        writeFrame(SETTINGS_FRAME_TYPE, 0, 0, new byte[0]);
         reader.start();
     }
 
     /** Lets the server send the bodies of all responses; otherwise it can send 64 KiB of them. */
     public void acceptResponses() throws IOException {
-        frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array());
+        writeFrame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array());
     }
 
     /**
@@ -64,15 +64,15 @@ public final class StalledStreams implements AutoCloseable {
             writeHpackLiteral(block, name);
             writeHpackLiteral(block, value);
         });
-        frame(HEADERS, END_HEADERS, nextStream, block.toByteArray());
+        writeFrame(HEADERS_FRAME_TYPE, END_HEADERS, nextStreamId, block.toByteArray());
         for (int bytes : announcedBytes) {
-            frame(
-                    DATA,
+            writeFrame(
+                    DATA_FRAME_TYPE,
                     0,
-                    nextStream,
+                    nextStreamId,
                     ByteBuffer.allocate(5).put((byte) 0).putInt(bytes).array());
         }
-        nextStream += 2;
+        nextStreamId += 2;
     }
 
     /** Returns the number of calls that the server has rejected or aborted. */
@@ -94,7 +94,7 @@ public final class StalledStreams implements AutoCloseable {
         block.writeBytes(text.getBytes(US_ASCII));
     }
 
-    private void frame(int type, int flags, int stream, byte[] payload) throws IOException {
+    private void writeFrame(int type, int flags, int stream, byte[] payload) throws IOException {
         socket.getOutputStream()
                 .write(ByteBuffer.allocate(9 + payload.length)
                         .putInt(payload.length << 8 | type)
@@ -104,7 +104,7 @@ public final class StalledStreams implements AutoCloseable {
                         .array());
     }
 
-    private void read() {
+    private void readFrames() {
         try {
             DataInputStream in = new DataInputStream(socket.getInputStream());
             while (true) {
@@ -113,7 +113,7 @@ public final class StalledStreams implements AutoCloseable {
                 int stream = in.readInt();
                 in.skipNBytes(lengthAndType >>> 8);
                 int type = lengthAndType & 0xff;
-                if (type == RST_STREAM || (type == HEADERS && (flags & END_STREAM) != 0)) {
+                if (type == RST_STREAM || (type == HEADERS_FRAME_TYPE && (flags & END_STREAM) != 0)) {
                     endedStreams.add(stream);
                 }
             }

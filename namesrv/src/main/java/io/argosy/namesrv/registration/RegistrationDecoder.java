@@ -19,13 +19,13 @@ import java.util.concurrent.TimeUnit;
  */
 final class RegistrationDecoder {
 
-    private static final int GROUP_CHARS_MAX = 127;
+    private static final int GROUP_NAME_CHARS_MAX = 127;
 
     /**
      * The cap on a duration that replicas report when they register: how long their broker group has owned its name.
      * The cap is one century, which still fits into a long when converted to nanoseconds.
      */
-    private static final long HELD_SECONDS_MAX = TimeUnit.DAYS.toSeconds(36_500);
+    private static final long NAME_OWNERSHIP_SECONDS_MAX = TimeUnit.DAYS.toSeconds(36_500);
 
     private RegistrationDecoder() {}
 
@@ -33,7 +33,7 @@ final class RegistrationDecoder {
         if (full.getReplicaId() == 0) {
             throw new IllegalArgumentException("replica_id missing");
         }
-        full.getReplicasList().forEach(RegistrationDecoder::check);
+        full.getReplicasList().forEach(RegistrationDecoder::validateAddress);
         return new ReplicaRegistration(
                 full.getReplicaId(),
                 decodeToken(full.getFence()),
@@ -41,14 +41,14 @@ final class RegistrationDecoder {
                 full.getTopicsVersion(),
                 full.getTopicsList(),
                 full.getAutoCreate(),
-                TimeUnit.SECONDS.toNanos(Math.min(full.getHeldSeconds(), HELD_SECONDS_MAX)),
+                TimeUnit.SECONDS.toNanos(Math.min(full.getHeldSeconds(), NAME_OWNERSHIP_SECONDS_MAX)),
                 full.getIncarnation(),
                 full.getNamespaces(),
                 full.getRetriesList(),
                 full.getLeaving());
     }
 
-    static TopicChanges changes(Delta delta) {
+    static TopicChanges decodeTopicChanges(Delta delta) {
         return new TopicChanges(
                 delta.getBaseTopicsVersion(),
                 delta.getTopicsVersion(),
@@ -57,8 +57,8 @@ final class RegistrationDecoder {
     }
 
     static RegistrationFencingToken decodeToken(GroupFence fence) {
-        if (fence.getGroupName().isEmpty() || fence.getGroupName().length() > GROUP_CHARS_MAX) {
-            throw new IllegalArgumentException("group_name must have 1 to " + GROUP_CHARS_MAX + " characters");
+        if (fence.getGroupName().isEmpty() || fence.getGroupName().length() > GROUP_NAME_CHARS_MAX) {
+            throw new IllegalArgumentException("group_name must have 1 to " + GROUP_NAME_CHARS_MAX + " characters");
         }
         Optional<Integer> leaderId = fence.getLeaderId() == 0 ? Optional.empty() : Optional.of(fence.getLeaderId());
         return new RegistrationFencingToken(
@@ -69,7 +69,7 @@ final class RegistrationDecoder {
      * Returns the UUID of the broker group that the sender's broker group has replaced, or empty if there is none. A
      * restored or standby broker group replaces another by taking over its backup.
      */
-    static Optional<UUID> replacedGroup(FullState state) {
+    static Optional<UUID> decodeReplacedGroupUuid(FullState state) {
         return state.getReplacedGroupUuid().isEmpty()
                 ? Optional.empty()
                 : Optional.of(uuid(state.getReplacedGroupUuid()));
@@ -83,7 +83,7 @@ final class RegistrationDecoder {
         return new UUID(buffer.getLong(), buffer.getLong());
     }
 
-    private static void check(ReplicaAddress address) {
+    private static void validateAddress(ReplicaAddress address) {
         if (address.getReplicaId() == 0
                 || address.getClientHost().isEmpty()
                 || address.getClientPort() < 1

@@ -67,7 +67,7 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
                 responses.onNext(buildAck(applyUpdate(update)));
             } catch (IllegalArgumentException e) {
                 log.warn("bad registration from={} reason={}", principal, e.getMessage());
-                session.closed();
+                session.onStreamClosed();
                 responses.onError(
                         Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
             }
@@ -76,12 +76,12 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
         @Override
         public void onError(Throwable failure) {
             log.debug("registration stream broke from={}", principal, failure);
-            session.closed();
+            session.onStreamClosed();
         }
 
         @Override
         public void onCompleted() {
-            session.closed();
+            session.onStreamClosed();
             responses.onCompleted();
         }
 
@@ -90,16 +90,16 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
             return switch (update.getUpdateCase()) {
                 case FULL -> {
                     ReplicaRegistration state = RegistrationDecoder.decodeRegistration(update.getFull());
-                    RegistrationDecoder.replacedGroup(update.getFull())
-                            .ifPresent(replaced -> session.onReplaced(state.token(), replaced));
+                    RegistrationDecoder.decodeReplacedGroupUuid(update.getFull())
+                            .ifPresent(replaced -> session.onGroupReplaced(state.token(), replaced));
                     yield update.getFull().getGone()
                             ? session.onGroupRemoved(state)
-                            : session.applyFull(state, nowNanos);
+                            : session.applyFullRegistration(state, nowNanos);
                 }
                 case DELTA ->
                     session.applyDelta(
                             RegistrationDecoder.decodeToken(update.getDelta().getFence()),
-                            RegistrationDecoder.changes(update.getDelta()),
+                            RegistrationDecoder.decodeTopicChanges(update.getDelta()),
                             nowNanos);
                 case HEARTBEAT ->
                     session.heartbeat(

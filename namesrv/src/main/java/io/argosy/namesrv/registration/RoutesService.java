@@ -39,7 +39,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
     private static boolean callerHasCurrentTopics(BrokerGroupRoute group, Map<String, KnownTopics> known) {
         KnownTopics topics = known.get(group.name());
         return topics != null
-                && topics.getGroupUuid().equals(DescribeClusterService.bytes(group.groupUuid()))
+                && topics.getGroupUuid().equals(DescribeClusterService.uuidToBytes(group.groupUuid()))
                 && topics.getTerm() == group.term()
                 && topics.getTopicsVersion() == group.topicsVersion();
     }
@@ -48,15 +48,15 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
         BrokerGroupRoute group = topics.group();
         GroupRoutes.Builder routes = GroupRoutes.newBuilder()
                 .setName(group.name())
-                .setGroupUuid(DescribeClusterService.bytes(group.groupUuid()))
+                .setGroupUuid(DescribeClusterService.uuidToBytes(group.groupUuid()))
                 .setTerm(group.term())
                 .setLeaderId(group.leader().orElse(0))
                 .setAutoCreate(group.autoCreate())
                 .setTopicsVersion(group.topicsVersion())
                 .setSameTopics(topics.topics().isEmpty())
                 .setLeaving(group.draining())
-                .addAllFormerReaders(group.formerConsumerGroups())
-                .setNoSettings(group.noSettings());
+                .addAllFormerReaders(group.consumerGroupsBeforeOutage())
+                .setNoSettings(group.lacksClusterSettings());
         group.replicas()
                 .forEach(replica -> routes.addReplicas(RoutedReplica.newBuilder()
                         .setAddress(replica.address())

@@ -40,7 +40,7 @@ final class BrokerGroupNameOwners {
 
     private final long reservationMinNanos;
     private final OptionalLong startNanos;
-    private final Map<String, NameReservation> owners = new HashMap<>();
+    private final Map<String, NameReservation> reservationsByName = new HashMap<>();
 
     /**
      * Creates an empty registry.
@@ -57,7 +57,7 @@ final class BrokerGroupNameOwners {
         final UUID groupUuid;
         final long ownedSinceNanos;
         /** How long the broker group had owned its name before this process started, according to its replicas. */
-        long heldBeforeNanos;
+        long ownedBeforeStartupNanos;
 
         long lastSeenNanos;
         Set<ClientEndpoint> endpoints = Set.of();
@@ -69,7 +69,7 @@ final class BrokerGroupNameOwners {
         }
 
         long ownershipNanos() {
-            return heldBeforeNanos + lastSeenNanos - ownedSinceNanos;
+            return ownedBeforeStartupNanos + lastSeenNanos - ownedSinceNanos;
         }
     }
 
@@ -80,12 +80,13 @@ final class BrokerGroupNameOwners {
      *
      * @param connected whether a replica of the name's current owner is connected
      */
-    Optional<RegistrationResult.Rejected> rejection(ReplicaRegistration newcomer, boolean connected, long nowNanos) {
+    Optional<RegistrationResult.Rejected> rejectIfNameUnavailable(
+            ReplicaRegistration newcomer, boolean connected, long nowNanos) {
         String name = newcomer.token().groupName();
         UUID uuid = newcomer.token().groupUuid();
-        NameReservation owner = owners.get(name);
+        NameReservation owner = reservationsByName.get(name);
         if (owner == null) {
-            return newcomer.nameOwnedNanos() == 0 && startedWithin(STARTUP_GRACE, nowNanos)
+            return newcomer.groupNameOwnershipNanos() == 0 && nameServerStartedWithin(STARTUP_GRACE, nowNanos)
                     ? Optional.of(new RegistrationResult.Rejected(
                             "this name server has just started, and assigns the name " + name
                                     + " only after its previous owner has had time to connect",
@@ -95,9 +96,9 @@ final class BrokerGroupNameOwners {
         if (owner.groupUuid.equals(uuid)) {
             return Optional.empty();
         }
-        boolean hadItLonger = newcomer.nameOwnedNanos() > owner.ownershipNanos();
+        boolean hadItLonger = newcomer.groupNameOwnershipNanos() > owner.ownershipNanos();
         if (connected) {
-            return hadItLonger && startedWithin(RECLAIM_WINDOW, nowNanos)
+            return hadItLonger && nameServerStartedWithin(RECLAIM_WINDOW, nowNanos)
                     ? Optional.empty()
                     : rejected("another group, " + owner.groupUuid + ", is registered as " + name
                             + " and connected; yours is " + uuid
@@ -115,7 +116,7 @@ final class BrokerGroupNameOwners {
         return Optional.of(new RegistrationResult.Rejected(reason, false));
     }
 
-    private boolean startedWithin(Duration span, long nowNanos) {
+    private boolean nameServerStartedWithin(Duration span, long nowNanos) {
         return startNanos.isPresent() && nowNanos - startNanos.getAsLong() < span.toNanos();
     }
 
@@ -133,24 +134,24 @@ final class BrokerGroupNameOwners {
     }
 
     /** Records that the broker group of an accepted registration owns its group name. */
-    void onAccepted(ReplicaRegistration state, long nowNanos) {
+    void onRegistrationAccepted(ReplicaRegistration state, long nowNanos) {
         String name = state.token().groupName();
-        NameReservation owner = owners.get(name);
+        NameReservation owner = reservationsByName.get(name);
         if (owner == null || !owner.groupUuid.equals(state.token().groupUuid())) {
             owner = new NameReservation(state.token().groupUuid(), nowNanos);
-            owners.put(name, owner);
+            reservationsByName.put(name, owner);
         }
         // The replica reports the total time for which its broker group has owned the name. Subtract the part that this
         // name server has counted itself.
-        long heldBeforeNanos = state.nameOwnedNanos() - (nowNanos - owner.ownedSinceNanos);
-        owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
+        long heldBeforeNanos = state.groupNameOwnershipNanos() - (nowNanos - owner.ownedSinceNanos);
+        owner.ownedBeforeStartupNanos = Math.max(owner.ownedBeforeStartupNanos, heldBeforeNanos);
         owner.lastSeenNanos = nowNanos;
         owner.endpoints = clientEndpoints(state.replicas());
     }
 
     /** Records a heartbeat from the broker group that owns the name, which extends the name's reservation. */
     void recordHeartbeat(String name, long nowNanos) {
-        NameReservation owner = owners.get(name);
+        NameReservation owner = reservationsByName.get(name);
         if (owner != null) {
             owner.lastSeenNanos = nowNanos;
         }
@@ -158,19 +159,19 @@ final class BrokerGroupNameOwners {
 
     /** Returns whether a broker group currently owns this name. */
     boolean isReserved(String name) {
-        return owners.containsKey(name);
+        return reservationsByName.containsKey(name);
     }
 
     /** Ends the name's reservation immediately, because its broker group was removed from the cluster. */
     void release(String name, UUID groupUuid) {
-        NameReservation owner = owners.get(name);
+        NameReservation owner = reservationsByName.get(name);
         if (owner != null && owner.groupUuid.equals(groupUuid)) {
-            owners.remove(name);
+            reservationsByName.remove(name);
         }
     }
 
     void removeExpired(long nowNanos) {
-        owners.values().removeIf(owner -> isReservationExpired(owner, nowNanos));
+        reservationsByName.values().removeIf(owner -> isReservationExpired(owner, nowNanos));
     }
 
     private static Set<ClientEndpoint> clientEndpoints(List<ReplicaAddress> replicas) {

@@ -13,8 +13,8 @@ import java.util.UUID;
  * @param leader the leader's replica ID, or empty while no replica claims leadership in the term
  * @param replicas the replicas sorted by ID, so that every name server lists them in the same order
  * @param draining whether the broker group is being drained before its removal
- * @param noSettings whether this broker group has not stored the cluster-wide settings yet, according to its leader
- * @param formerConsumerGroups the consumer groups that were reading from this broker group when it went down, each with its
+ * @param lacksClusterSettings whether this broker group has not stored the cluster-wide settings yet, according to its leader
+ * @param consumerGroupsBeforeOutage the consumer groups that were reading from this broker group when it went down, each with its
  *     topics. Lists only those that are configured to start at the latest offset. Empty while the broker group is up
  */
 public record BrokerGroupRoute(
@@ -27,12 +27,12 @@ public record BrokerGroupRoute(
         int topicCount,
         AutoCreate autoCreate,
         boolean draining,
-        boolean noSettings,
-        List<GroupRetries> formerConsumerGroups) {
+        boolean lacksClusterSettings,
+        List<GroupRetries> consumerGroupsBeforeOutage) {
 
     public BrokerGroupRoute {
         replicas = List.copyOf(replicas);
-        formerConsumerGroups = List.copyOf(formerConsumerGroups);
+        consumerGroupsBeforeOutage = List.copyOf(consumerGroupsBeforeOutage);
     }
 
     /**

@@ -44,7 +44,7 @@ final class BrokerGroupRouteState {
      * The consumer groups that were reading from this broker group when its last replica stopped sending heartbeats.
      * Lists only those that are configured to start at the latest offset. Empty while the broker group is up.
      */
-    private List<GroupRetries> formerConsumerGroups = List.of();
+    private List<GroupRetries> consumerGroupsBeforeOutage = List.of();
 
     /**
      * Whether the broker group is being drained before its removal. If its replicas disagree, the registration with the
@@ -84,11 +84,11 @@ final class BrokerGroupRouteState {
         }
     }
 
-    boolean sameIncarnation(RegistrationFencingToken token) {
+    boolean matchesUuidAndRecoveryEpoch(RegistrationFencingToken token) {
         return groupUuid.equals(token.groupUuid()) && recoveryEpoch == token.recoveryEpoch();
     }
 
-    boolean anyConnected() {
+    boolean hasConnectedReplica() {
         return replicasById.values().stream().anyMatch(replica -> replica.connected);
     }
 
@@ -100,7 +100,7 @@ final class BrokerGroupRouteState {
      * Returns whether another live process is registered as this replica. A killed process does not count: its
      * connection has closed or, if its machine lost power, its heartbeats have stopped.
      */
-    boolean hasOtherProcessOf(ReplicaRegistration state, long nowNanos) {
+    boolean hasDuplicateReplicaProcess(ReplicaRegistration state, long nowNanos) {
         ReplicaState replica = replicasById.get(state.replicaId());
         return replica != null
                 && replica.connected
@@ -153,7 +153,7 @@ final class BrokerGroupRouteState {
         if (changes.baseVersion() > topicsVersion) {
             return false;
         }
-        changes.deleted().forEach(topics::remove);
+        changes.deletedTopics().forEach(topics::remove);
         changes.changedTopics().forEach(topic -> topics.put(topic.getName(), topic));
         topicsVersion = changes.version();
         return true;
@@ -193,7 +193,7 @@ final class BrokerGroupRouteState {
             topics.values().removeIf(topic -> !topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE));
             topicsVersion = -1;
             autoCreate = AutoCreate.getDefaultInstance();
-            formerConsumerGroups = retries.stream()
+            consumerGroupsBeforeOutage = retries.stream()
                     .filter(group -> group.getBegunTopicsCount() > 0)
                     .toList();
             retries = List.of();
@@ -232,7 +232,7 @@ final class BrokerGroupRouteState {
                 .findFirst();
     }
 
-    BrokerGroupRoute view() {
+    BrokerGroupRoute toRoute() {
         return new BrokerGroupRoute(
                 name,
                 groupUuid,
@@ -248,7 +248,7 @@ final class BrokerGroupRouteState {
                 leader.map(replicasById::get)
                         .filter(leading -> leading.namespaces.getNone())
                         .isPresent(),
-                formerConsumerGroups);
+                consumerGroupsBeforeOutage);
     }
 
     /**

@@ -11,7 +11,7 @@ import java.util.List;
  * A full registration: everything that one replica reports to a name server about its broker group.
  *
  * @param replicas all replicas of the group, including the sender
- * @param nameOwnedNanos how long the group has owned its name at this name server, including the time before name server
+ * @param groupNameOwnershipNanos how long the group has owned its name at this name server, including the time before name server
  *     restarts, as far as the replica remembers
  * @param incarnation a number that identifies the replica's process and changes on restart; 0 if not reported
  * @param namespaces the client namespaces that have their own topics and consumer groups, as known to the replica
@@ -25,7 +25,7 @@ public record ReplicaRegistration(
         long topicsVersion,
         List<TopicRoute> topics,
         AutoCreate autoCreate,
-        long nameOwnedNanos,
+        long groupNameOwnershipNanos,
         long incarnation,
         SeparateNamespaces namespaces,
         List<GroupRetries> retries,
@@ -51,7 +51,7 @@ public record ReplicaRegistration(
      * Returns a copy with the given fencing token. The copy omits the topics and retry policies, because they are not
      * needed after the registration is applied.
      */
-    ReplicaRegistration summary(RegistrationFencingToken newer) {
+    ReplicaRegistration withTokenWithoutTopicsAndRetryPolicies(RegistrationFencingToken newer) {
         return new ReplicaRegistration(
                 replicaId,
                 newer,
@@ -59,7 +59,7 @@ public record ReplicaRegistration(
                 topicsVersion,
                 List.of(),
                 autoCreate,
-                nameOwnedNanos,
+                groupNameOwnershipNanos,
                 incarnation,
                 namespaces,
                 List.of(),

@@ -34,7 +34,7 @@ public final class RouteTable {
 
     private static final Logger log = LoggerFactory.getLogger(RouteTable.class);
 
-    private static final Comparator<SeparateNamespaces> NAMESPACES_ORDER =
+    private static final Comparator<SeparateNamespaces> NAMESPACE_SETTINGS_OLDEST_FIRST =
             Comparator.comparingInt(SeparateNamespaces::getEra).thenComparingLong(SeparateNamespaces::getVersion);
 
     private static final int REMOVED_GROUPS_MAX = 1000;
@@ -54,7 +54,7 @@ public final class RouteTable {
      * Maps the UUID of each replaced broker group to the UUID of its replacement, oldest first. A restored or standby
      * broker group replaces another by taking over its backup.
      */
-    private final Map<UUID, UUID> successors = new LinkedHashMap<>();
+    private final Map<UUID, UUID> replacementsByGroupUuid = new LinkedHashMap<>();
 
     private long sessionCounter;
     private volatile Namespaces namespaces = Namespaces.NONE;
@@ -79,24 +79,24 @@ public final class RouteTable {
      */
     public final class RegistrationSession {
 
-        private final long number;
+        private final long sessionId;
         private Optional<RegistrationFencingToken> fencingToken = Optional.empty();
         private int replicaId;
         /** The last full registration that the replica sent on this stream, with the topic list omitted. */
         private Optional<ReplicaRegistration> registration = Optional.empty();
 
-        private RegistrationSession(long number) {
-            this.number = number;
+        private RegistrationSession(long sessionId) {
+            this.sessionId = sessionId;
         }
 
         /**
          * Applies a full registration, which lists all replicas and topics of a broker group. Rejects it if it is stale
          * or conflicts with the current holder of the group name or replica ID.
          */
-        public RegistrationResult applyFull(ReplicaRegistration state, long nowNanos) {
+        public RegistrationResult applyFullRegistration(ReplicaRegistration state, long nowNanos) {
             synchronized (RouteTable.this) {
-                registration = Optional.of(state.summary(state.token()));
-                Optional<RegistrationResult> rejection = rejection(state, nowNanos);
+                registration = Optional.of(state.withTokenWithoutTopicsAndRetryPolicies(state.token()));
+                Optional<RegistrationResult> rejection = findRejection(state, nowNanos);
                 if (rejection.isPresent()) {
                     return rejection.get();
                 }
@@ -104,7 +104,7 @@ public final class RouteTable {
                 fencingToken = Optional.of(state.token());
                 replicaId = state.replicaId();
                 BrokerGroupRouteState group = groups.get(state.token().groupName());
-                if (group == null || group.isExpired() || !group.sameIncarnation(state.token())) {
+                if (group == null || group.isExpired() || !group.matchesUuidAndRecoveryEpoch(state.token())) {
                     if (group != null && !group.groupUuid.equals(state.token().groupUuid())) {
                         log.warn(
                                 "the name is reassigned to another group name={} uuid={} before={}",
@@ -120,9 +120,9 @@ public final class RouteTable {
                             group.groupUuid,
                             group.recoveryEpoch);
                 }
-                group.register(number, state, nowNanos);
+                group.register(sessionId, state, nowNanos);
                 updateNamespaces();
-                owners.onAccepted(state, nowNanos);
+                owners.onRegistrationAccepted(state, nowNanos);
                 log.info(
                         "replica registered group={} replica={} term={} topics={}",
                         group.name,
@@ -139,7 +139,7 @@ public final class RouteTable {
          */
         public RegistrationResult onGroupRemoved(ReplicaRegistration state) {
             synchronized (RouteTable.this) {
-                registration = Optional.of(state.summary(state.token()));
+                registration = Optional.of(state.withTokenWithoutTopicsAndRetryPolicies(state.token()));
                 RegistrationFencingToken left = state.token();
                 if (!isRemoved(left)) {
                     log.info("group has left the cluster name={} uuid={}", left.groupName(), left.groupUuid());
@@ -149,7 +149,7 @@ public final class RouteTable {
                     }
                 }
                 BrokerGroupRouteState group = groups.get(left.groupName());
-                if (group != null && group.sameIncarnation(left)) {
+                if (group != null && group.matchesUuidAndRecoveryEpoch(left)) {
                     groups.remove(group.name);
                     owners.release(group.name, group.groupUuid);
                     updateNamespaces();
@@ -163,17 +163,19 @@ public final class RouteTable {
          * that group's backup. Frees the group name if the replaced group owns it, and rejects the replaced group's
          * later registrations.
          */
-        public void onReplaced(RegistrationFencingToken successor, UUID replaced) {
+        public void onGroupReplaced(RegistrationFencingToken successor, UUID replaced) {
             synchronized (RouteTable.this) {
-                if (successors.put(replaced, successor.groupUuid()) == null && successors.size() > REMOVED_GROUPS_MAX) {
-                    successors.remove(successors.keySet().iterator().next());
+                if (replacementsByGroupUuid.put(replaced, successor.groupUuid()) == null
+                        && replacementsByGroupUuid.size() > REMOVED_GROUPS_MAX) {
+                    replacementsByGroupUuid.remove(
+                            replacementsByGroupUuid.keySet().iterator().next());
                 }
                 owners.release(successor.groupName(), replaced);
             }
         }
 
         private RegistrationResult rejectRemovedGroup(RegistrationFencingToken left) {
-            rejected.remove(number);
+            rejected.remove(sessionId);
             return new Rejected(
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
         }
@@ -181,14 +183,14 @@ public final class RouteTable {
         /** Applies an incremental update to the broker group's topic list, and updates the group's term and leader. */
         public RegistrationResult applyDelta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(newer, nowNanos, group -> acceptedIf(group.applyTopicChanges(changes)));
+                return update(newer, nowNanos, group -> acceptOrRequestFullState(group.applyTopicChanges(changes)));
             }
         }
 
         /** Records a replica's heartbeat, and updates the term and leader of its broker group. */
         public RegistrationResult heartbeat(RegistrationFencingToken newer, long topicsVersion, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(newer, nowNanos, group -> acceptedIf(group.knowsTopicsUpTo(topicsVersion)));
+                return update(newer, nowNanos, group -> acceptOrRequestFullState(group.knowsTopicsUpTo(topicsVersion)));
             }
         }
 
@@ -196,18 +198,18 @@ public final class RouteTable {
          * Marks the replica as disconnected when its registration stream ends. The route of its broker group is kept
          * until the heartbeats of all the group's replicas have expired.
          */
-        public void closed() {
+        public void onStreamClosed() {
             synchronized (RouteTable.this) {
-                rejected.remove(number);
+                rejected.remove(sessionId);
                 currentGroup().ifPresent(group -> {
-                    if (group.markDisconnected(number, replicaId)) {
+                    if (group.markDisconnected(sessionId, replicaId)) {
                         log.info("replica disconnected group={} replica={}", group.name, replicaId);
                     }
                 });
             }
         }
 
-        private static RegistrationResult acceptedIf(boolean upToDate) {
+        private static RegistrationResult acceptOrRequestFullState(boolean upToDate) {
             return upToDate ? new Accepted() : new FullStateRequired();
         }
 
@@ -219,14 +221,14 @@ public final class RouteTable {
                 return new FullStateRequired();
             }
             Optional<RegistrationResult> rejection =
-                    rejection(registration.get().summary(newer), nowNanos);
+                    findRejection(registration.get().withTokenWithoutTopicsAndRetryPolicies(newer), nowNanos);
             if (rejection.isPresent()) {
                 return rejection.get();
             }
             BrokerGroupRouteState group = groups.get(newer.groupName());
             if (group == null
-                    || !group.sameIncarnation(newer)
-                    || !group.recordHeartbeat(number, replicaId, newer, nowNanos)) {
+                    || !group.matchesUuidAndRecoveryEpoch(newer)
+                    || !group.recordHeartbeat(sessionId, replicaId, newer, nowNanos)) {
                 return new FullStateRequired();
             }
             fencingToken = Optional.of(newer);
@@ -238,21 +240,21 @@ public final class RouteTable {
          * Returns a rejection if the replica's updates must not be applied, because they are stale, its broker group
          * was removed, or its group name or replica ID is taken (D4). Otherwise returns empty.
          */
-        private Optional<RegistrationResult> rejection(ReplicaRegistration state, long nowNanos) {
+        private Optional<RegistrationResult> findRejection(ReplicaRegistration state, long nowNanos) {
             if (isRemoved(state.token())) {
                 return Optional.of(rejectRemovedGroup(state.token()));
             }
-            Optional<Rejected> rejection = RouteTable.this.rejection(state, nowNanos);
+            Optional<Rejected> rejection = RouteTable.this.findRejection(state, nowNanos);
             if (rejection.filter(r -> !r.temporary()).isPresent()) {
                 rejected.put(
-                        number,
+                        sessionId,
                         new RejectedReplica(
                                 state.token().groupName(),
                                 state.token().groupUuid(),
                                 state.ownAddress(),
                                 rejection.get().reason()));
             } else {
-                rejected.remove(number);
+                rejected.remove(sessionId);
             }
             return rejection.map(r -> r);
         }
@@ -262,13 +264,13 @@ public final class RouteTable {
                     && !(fencingToken.get().groupName().equals(state.token().groupName())
                             && replicaId == state.replicaId());
             if (moved) {
-                closed();
+                onStreamClosed();
             }
         }
 
         private Optional<BrokerGroupRouteState> currentGroup() {
-            return fencingToken.flatMap(
-                    f -> Optional.ofNullable(groups.get(f.groupName())).filter(group -> group.sameIncarnation(f)));
+            return fencingToken.flatMap(f -> Optional.ofNullable(groups.get(f.groupName()))
+                    .filter(group -> group.matchesUuidAndRecoveryEpoch(f)));
         }
     }
 
@@ -305,7 +307,7 @@ public final class RouteTable {
     }
 
     /** Returns the number of broker groups in which a replica has sent a heartbeat within the expiry time. */
-    public synchronized long groupsWithRoutes() {
+    public synchronized long liveGroupCount() {
         return groups.values().stream().filter(group -> !group.isExpired()).count();
     }
 
@@ -323,7 +325,7 @@ public final class RouteTable {
         List<SeparateNamespaces> told = groups.values().stream()
                 .flatMap(BrokerGroupRouteState::namespaces)
                 .toList();
-        Optional<SeparateNamespaces> newest = told.stream().max(NAMESPACES_ORDER);
+        Optional<SeparateNamespaces> newest = told.stream().max(NAMESPACE_SETTINGS_OLDEST_FIRST);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
         // Each replica reports a versioned list of namespaces, and with it whether access control is on. Treat access
         // control as on only if all replicas with the newest list say so. Replicas of older Argosy versions do not
@@ -331,7 +333,7 @@ public final class RouteTable {
         // is on.
         accessControlOn = newest.isPresent()
                 && told.stream()
-                        .filter(namespaces -> NAMESPACES_ORDER.compare(namespaces, newest.get()) == 0)
+                        .filter(namespaces -> NAMESPACE_SETTINGS_OLDEST_FIRST.compare(namespaces, newest.get()) == 0)
                         .allMatch(SeparateNamespaces::getAccessOn);
     }
 
@@ -354,14 +356,14 @@ public final class RouteTable {
 
     /** Returns all broker groups, sorted by name. */
     public synchronized List<BrokerGroupRoute> groups() {
-        return groups.values().stream().map(BrokerGroupRouteState::view).toList();
+        return groups.values().stream().map(BrokerGroupRouteState::toRoute).toList();
     }
 
     /** Returns all broker groups, sorted by name. Topics are included for the groups that match the predicate. */
     public synchronized List<GroupTopics> groups(Predicate<BrokerGroupRoute> topicsWanted) {
         return groups.values().stream()
                 .map(group -> {
-                    BrokerGroupRoute view = group.view();
+                    BrokerGroupRoute view = group.toRoute();
                     return new GroupTopics(
                             view,
                             topicsWanted.test(view)
@@ -384,7 +386,7 @@ public final class RouteTable {
         for (BrokerGroupRouteState group : groups.values()) {
             TopicRoute route = group.topics.get(topic);
             if (route != null) {
-                places.add(new TopicPlacement(group.view(), route));
+                places.add(new TopicPlacement(group.toRoute(), route));
             }
         }
         return places;
@@ -393,9 +395,9 @@ public final class RouteTable {
     /** One broker group that hosts a topic, together with the topic's queue count and settings in that group. */
     public record TopicPlacement(BrokerGroupRoute group, TopicRoute topic) {}
 
-    private Optional<Rejected> rejection(ReplicaRegistration state, long nowNanos) {
+    private Optional<Rejected> findRejection(ReplicaRegistration state, long nowNanos) {
         RegistrationFencingToken token = state.token();
-        UUID successor = successors.get(token.groupUuid());
+        UUID successor = replacementsByGroupUuid.get(token.groupUuid());
         if (successor != null) {
             return Optional.of(new Rejected(
                     "broker group " + token.groupName() + " was replaced by group " + successor
@@ -404,14 +406,14 @@ public final class RouteTable {
         }
         BrokerGroupRouteState group = groups.get(token.groupName());
         if (group == null || group.isExpired() || !group.groupUuid.equals(token.groupUuid())) {
-            return owners.rejection(state, group != null && group.anyConnected(), nowNanos);
+            return owners.rejectIfNameUnavailable(state, group != null && group.hasConnectedReplica(), nowNanos);
         }
         if (token.recoveryEpoch() < group.recoveryEpoch) {
             return Optional.of(new Rejected(
                     "recovery epoch " + token.recoveryEpoch() + " is outdated, the group is at " + group.recoveryEpoch,
                     false));
         }
-        if (group.hasOtherProcessOf(state, nowNanos)) {
+        if (group.hasDuplicateReplicaProcess(state, nowNanos)) {
             return Optional.of(new Rejected(
                     "replica " + state.replicaId() + " of group " + group.name
                             + " is registered by another process, which is connected: two processes run with copies of"

@@ -17,14 +17,14 @@ public final class RouteTableSource implements RouteSource {
     }
 
     @Override
-    public List<BrokerGroup> groups() {
-        return table.groups().stream().map(RouteTableSource::group).toList();
+    public List<BrokerGroup> routedGroupNames() {
+        return table.groups().stream().map(RouteTableSource::toBrokerGroup).toList();
     }
 
     @Override
     public List<TopicQueues> placements(String topic) {
         return table.placements(topic).stream()
-                .map(place -> TopicQueues.of(group(place.group()), place.topic()))
+                .map(place -> TopicQueues.of(toBrokerGroup(place.group()), place.topic()))
                 .toList();
     }
 
@@ -34,29 +34,29 @@ public final class RouteTableSource implements RouteSource {
                 .map(rejected -> new RejectedReplica(
                         rejected.groupName(),
                         rejected.groupUuid(),
-                        replica(new ReplicaRoute(rejected.address(), true, 0)),
+                        toReplica(new ReplicaRoute(rejected.address(), true, 0)),
                         rejected.reason()))
                 .toList();
     }
 
-    private static BrokerGroup group(BrokerGroupRoute route) {
+    private static BrokerGroup toBrokerGroup(BrokerGroupRoute route) {
         return new BrokerGroup(
                 route.name(),
                 Optional.of(route.groupUuid()),
                 route.term(),
                 route.leader(),
-                route.replicas().stream().map(RouteTableSource::replica).toList(),
+                route.replicas().stream().map(RouteTableSource::toReplica).toList(),
                 route.autoCreate().getEnabled() ? Optional.of(route.autoCreate().getQueueCount()) : Optional.empty(),
                 route.draining());
     }
 
-    private static Replica replica(ReplicaRoute route) {
+    private static Replica toReplica(ReplicaRoute route) {
         ReplicaAddress address = route.address();
         return new Replica(
                 address.getReplicaId(),
                 address.getClientHost(),
                 address.getClientPort(),
-                HostPortFormat.text(address.getAdminHost(), address.getAdminPort()),
+                HostPortFormat.format(address.getAdminHost(), address.getAdminPort()),
                 route.connected(),
                 route.incarnation(),
                 address.getClassicClients(),

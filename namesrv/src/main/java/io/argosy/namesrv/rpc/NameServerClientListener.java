@@ -115,7 +115,7 @@ public final class NameServerClientListener implements AutoCloseable {
                 : Optional.empty();
         Server server = ClientListenerFactory.builder(listen, tls, limits, second)
                 .addService(messaging)
-                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(routes)))
+                .addService(ClientListenerFactory.withUnauthenticatedRequestLimits(new DescribeClusterService(routes)))
                 .build()
                 .start();
         return new NameServerClientListener(server, telemetry, onwardCalls);
@@ -159,7 +159,7 @@ public final class NameServerClientListener implements AutoCloseable {
     @Override
     public void close() {
         server.shutdown();
-        telemetry.completeAll();
+        telemetry.completeAllStreams();
         GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE);
         forwarder.close();
     }

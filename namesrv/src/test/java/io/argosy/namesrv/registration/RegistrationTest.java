@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 
 final class RegistrationTest {
 
-    private static final int BYTES_MAX = 1 << 20;
+    private static final int MESSAGE_BYTES_MAX = 1 << 20;
     private static final ClusterSecret SECRET = secret("a secret of the cluster");
     private static final GroupFence FENCE = GroupFence.newBuilder()
             .setGroupName("g1")
@@ -55,15 +55,15 @@ final class RegistrationTest {
 
     @BeforeEach
     void start() throws Exception {
-        NettyServerBuilder builder =
-                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BYTES_MAX);
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), MESSAGE_BYTES_MAX);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         server = builder.addService(
                         new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance))
                 .build()
                 .start();
         channel = new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60))
-                .connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), BYTES_MAX);
+                .connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), MESSAGE_BYTES_MAX);
     }
 
     @AfterEach
@@ -105,7 +105,7 @@ final class RegistrationTest {
 
         Responses responses = register(fullUpdate());
 
-        assertThat(responses.end().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
+        assertThat(responses.awaitFinalStatus().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(table.groups()).isEmpty();
     }
 
@@ -117,8 +117,9 @@ final class RegistrationTest {
                 .setFull(FullState.newBuilder().setReplicaId(1).setFence(FENCE))
                 .build());
 
-        assertThat(responses.end().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-        assertThat(responses.end().getDescription()).isEqualTo("replica 1 is not among the group's replicas");
+        assertThat(responses.awaitFinalStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(responses.awaitFinalStatus().getDescription())
+                .isEqualTo("replica 1 is not among the group's replicas");
         assertThat(table.groups()).isEmpty();
     }
 
@@ -177,7 +178,7 @@ final class RegistrationTest {
             return ack;
         }
 
-        Status end() throws Exception {
+        Status awaitFinalStatus() throws Exception {
             return finalStatus.get(60, TimeUnit.SECONDS);
         }
     }

@@ -20,7 +20,7 @@ final class BrokerGroupNameOwnersTest {
 
     private static final UUID OWNER = new UUID(1, 1);
     private static final UUID OTHER_GROUP = new UUID(2, 2);
-    private static final Duration NEVER_OWNED = Duration.ZERO;
+    private static final Duration NO_PRIOR_OWNERSHIP = Duration.ZERO;
 
     private long nowNanos = -Duration.ofDays(1).toNanos();
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.of(nowNanos));
@@ -30,7 +30,7 @@ final class BrokerGroupNameOwnersTest {
         RegistrationSession stranger = table.openSession();
         RegistrationSession owner = table.openSession();
 
-        assertThat(register(stranger, OTHER_GROUP, NEVER_OWNED)).isInstanceOf(Rejected.class);
+        assertThat(register(stranger, OTHER_GROUP, NO_PRIOR_OWNERSHIP)).isInstanceOf(Rejected.class);
         assertThat(table.groups()).isEmpty();
         assertThat(register(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
 
@@ -50,13 +50,13 @@ final class BrokerGroupNameOwnersTest {
         register(original, OWNER, Duration.ofHours(1));
         var token = new RegistrationFencingToken("g1", OTHER_GROUP, 0, 1, Optional.empty());
 
-        successor.onReplaced(token, new UUID(3, 3));
-        assertThat(register(successor, OTHER_GROUP, NEVER_OWNED))
+        successor.onGroupReplaced(token, new UUID(3, 3));
+        assertThat(register(successor, OTHER_GROUP, NO_PRIOR_OWNERSHIP))
                 .as("it replaces a third group")
                 .isInstanceOf(Rejected.class);
-        successor.onReplaced(token, OWNER);
+        successor.onGroupReplaced(token, OWNER);
 
-        assertThat(register(successor, OTHER_GROUP, NEVER_OWNED)).isEqualTo(new Accepted());
+        assertThat(register(successor, OTHER_GROUP, NO_PRIOR_OWNERSHIP)).isEqualTo(new Accepted());
         assertThat(register(original, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
         assertThat(onlyGroup()).isEqualTo(OTHER_GROUP);
     }
@@ -64,19 +64,19 @@ final class BrokerGroupNameOwnersTest {
     @Test
     void newGroupGetsAFreeNameAfterTheStartupGracePeriod() {
         RegistrationSession newborn = table.openSession();
-        assertThat(register(newborn, OWNER, NEVER_OWNED)).isEqualTo(new Rejected(reason(newborn), true));
+        assertThat(register(newborn, OWNER, NO_PRIOR_OWNERSHIP)).isEqualTo(new Rejected(reason(newborn), true));
         assertThat(table.rejected()).isEmpty();
 
         advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
 
-        assertThat(register(newborn, OWNER, NEVER_OWNED)).isEqualTo(new Accepted());
+        assertThat(register(newborn, OWNER, NO_PRIOR_OWNERSHIP)).isEqualTo(new Accepted());
     }
 
     @Test
     void slowStartingOwnerReclaimsItsGroupName() {
         advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
         RegistrationSession stranger = table.openSession();
-        register(stranger, OTHER_GROUP, NEVER_OWNED);
+        register(stranger, OTHER_GROUP, NO_PRIOR_OWNERSHIP);
         advanceTime(Duration.ofMinutes(1));
 
         assertThat(register(table.openSession(), OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
@@ -89,7 +89,7 @@ final class BrokerGroupNameOwnersTest {
     void longRunningGroupIsNotReplacedByADecommissionedGroup() {
         advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
         RegistrationSession successor = table.openSession();
-        register(successor, OTHER_GROUP, NEVER_OWNED);
+        register(successor, OTHER_GROUP, NO_PRIOR_OWNERSHIP);
         for (int minute = 0; minute < BrokerGroupNameOwners.RECLAIM_WINDOW.toMinutes(); minute++) {
             advanceTime(Duration.ofMinutes(1));
             assertThat(heartbeat(successor, OTHER_GROUP)).isEqualTo(new Accepted());
@@ -104,26 +104,26 @@ final class BrokerGroupNameOwnersTest {
     void nameIsReservedDuringARestartForAsLongAsItWasOwned() {
         RegistrationSession owner = table.openSession();
         register(owner, OWNER, Duration.ofHours(1));
-        owner.closed();
+        owner.onStreamClosed();
         RegistrationSession stranger = table.openSession();
 
         advanceTime(Duration.ofMinutes(59));
-        assertThat(register(stranger, OTHER_GROUP, NEVER_OWNED)).isInstanceOf(Rejected.class);
+        assertThat(register(stranger, OTHER_GROUP, NO_PRIOR_OWNERSHIP)).isInstanceOf(Rejected.class);
         advanceTime(Duration.ofMinutes(1));
 
         assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(RegistrationResult.FullStateRequired.class);
-        assertThat(register(stranger, OTHER_GROUP, NEVER_OWNED)).isEqualTo(new Accepted());
+        assertThat(register(stranger, OTHER_GROUP, NO_PRIOR_OWNERSHIP)).isEqualTo(new Accepted());
     }
 
     @Test
-    void longerStandingOwnerReclaimsTheNameAfterTheCurrentOwnerStops() {
+    void groupThatOwnedTheNameLongerReclaimsItAfterTheCurrentOwnerStops() {
         advanceTime(BrokerGroupNameOwners.RECLAIM_WINDOW);
         RegistrationSession stranger = table.openSession();
-        register(stranger, OTHER_GROUP, NEVER_OWNED);
+        register(stranger, OTHER_GROUP, NO_PRIOR_OWNERSHIP);
         RegistrationSession owner = table.openSession();
         assertThat(register(owner, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
 
-        stranger.closed();
+        stranger.onStreamClosed();
 
         assertThat(register(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
     }
@@ -132,27 +132,28 @@ final class BrokerGroupNameOwnersTest {
     void secondProcessWithTheSameStoreIsRejectedAndReported() {
         RegistrationSession original = table.openSession();
         RegistrationSession copy = table.openSession();
-        original.applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
+        original.applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
 
-        RegistrationResult verdict = copy.applyFull(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos);
+        RegistrationResult verdict =
+                copy.applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos);
 
         assertThat(verdict).isInstanceOf(Rejected.class);
         assertThat(table.rejected().get(0).address().getClientPort()).isEqualTo(10999);
         assertThat(heartbeat(original, OWNER)).isEqualTo(new Accepted());
-        original.closed();
-        assertThat(copy.applyFull(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos))
+        original.onStreamClosed();
+        assertThat(copy.applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos))
                 .isEqualTo(new Accepted());
         assertThat(table.rejected()).isEmpty();
     }
 
     @Test
     void replicaIsReadmittedAfterPowerLossOnceItsOldConnectionIsIdle() {
-        table.openSession().applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
+        table.openSession().applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
         RegistrationSession restarted = table.openSession();
 
         advanceTime(Duration.ofSeconds(10));
 
-        assertThat(restarted.applyFull(state(OWNER, Duration.ofHours(1), 10911, 4712), nowNanos))
+        assertThat(restarted.applyFullRegistration(registration(OWNER, Duration.ofHours(1), 10911, 4712), nowNanos))
                 .isEqualTo(new Accepted());
     }
 
@@ -167,12 +168,13 @@ final class BrokerGroupNameOwnersTest {
     }
 
     private String reason(RegistrationSession rejected) {
-        return ((Rejected) register(rejected, OWNER, NEVER_OWNED)).reason();
+        return ((Rejected) register(rejected, OWNER, NO_PRIOR_OWNERSHIP)).reason();
     }
 
     /** Each group has a port of its own. */
     private RegistrationResult register(RegistrationSession session, UUID group, Duration held) {
-        return session.applyFull(state(group, held, group.equals(OWNER) ? 10911 : 20911, 0), nowNanos);
+        return session.applyFullRegistration(
+                registration(group, held, group.equals(OWNER) ? 10911 : 20911, 0), nowNanos);
     }
 
     private RegistrationResult heartbeat(RegistrationSession session, UUID group) {
@@ -183,7 +185,7 @@ final class BrokerGroupNameOwnersTest {
         return new RegistrationFencingToken("g1", group, 0, 1, Optional.of(1));
     }
 
-    private static ReplicaRegistration state(UUID group, Duration held, int clientPort, long incarnation) {
+    private static ReplicaRegistration registration(UUID group, Duration held, int clientPort, long incarnation) {
         ReplicaAddress address = ReplicaAddress.newBuilder()
                 .setReplicaId(1)
                 .setClientHost("127.0.0.1")

@@ -35,7 +35,7 @@ final class RouteTableTest {
     void fullRegistrationCreatesARoute() {
         RegistrationSession leader = table.openSession();
 
-        assertThat(leader.applyFull(state(2, leaderToken(7, 2), 3, "orders", "bills"), nowNanos))
+        assertThat(leader.applyFullRegistration(registration(2, leaderToken(7, 2), 3, "orders", "bills"), nowNanos))
                 .isEqualTo(new Accepted());
 
         BrokerGroupRoute group = onlyGroup();
@@ -51,9 +51,9 @@ final class RouteTableTest {
 
     @Test
     void laggingReplicaDoesNotClearTheDrainingFlag() {
-        ReplicaRegistration plain = state(1, leaderToken(7, 1), 4);
+        ReplicaRegistration plain = registration(1, leaderToken(7, 1), 4);
         table.openSession()
-                .applyFull(
+                .applyFullRegistration(
                         new ReplicaRegistration(
                                 1,
                                 plain.token(),
@@ -68,10 +68,10 @@ final class RouteTableTest {
                                 true),
                         nowNanos);
 
-        table.openSession().applyFull(state(2, followerToken(7), 3), nowNanos);
+        table.openSession().applyFullRegistration(registration(2, followerToken(7), 3), nowNanos);
         assertThat(onlyGroup().draining()).isTrue();
 
-        table.openSession().applyFull(state(3, followerToken(7), 5), nowNanos);
+        table.openSession().applyFullRegistration(registration(3, followerToken(7), 5), nowNanos);
         assertThat(onlyGroup().draining()).isFalse();
     }
 
@@ -79,20 +79,20 @@ final class RouteTableTest {
     void groupRemovalImmediatelyDropsAllItsReplicasAndReleasesItsName() {
         RegistrationSession leader = table.openSession();
         RegistrationSession lagging = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 3, "orders"), nowNanos);
-        lagging.applyFull(state(2, followerToken(7), 3, "orders"), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 3, "orders"), nowNanos);
+        lagging.applyFullRegistration(registration(2, followerToken(7), 3, "orders"), nowNanos);
 
-        leader.onGroupRemoved(state(1, leaderToken(7, 1), 5));
+        leader.onGroupRemoved(registration(1, leaderToken(7, 1), 5));
         lagging.heartbeat(followerToken(7), 3, nowNanos);
-        lagging.applyFull(state(2, followerToken(7), 3, "orders"), nowNanos);
+        lagging.applyFullRegistration(registration(2, followerToken(7), 3, "orders"), nowNanos);
 
         assertThat(table.groups()).isEmpty();
         assertThat(table.rejected()).isEmpty();
         table.openSession()
-                .applyFull(
-                        state(1, new RegistrationFencingToken("g1", RECREATED_GROUP, 0, 1, Optional.of(1)), 0),
+                .applyFullRegistration(
+                        registration(1, new RegistrationFencingToken("g1", RECREATED_GROUP, 0, 1, Optional.of(1)), 0),
                         nowNanos);
-        leader.onGroupRemoved(state(1, leaderToken(7, 1), 5));
+        leader.onGroupRemoved(registration(1, leaderToken(7, 1), 5));
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED_GROUP);
     }
 
@@ -100,17 +100,17 @@ final class RouteTableTest {
     void deposedLeaderCannotOverwriteTheCurrentLeader() {
         RegistrationSession old = table.openSession();
         RegistrationSession elected = table.openSession();
-        old.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
-        elected.applyFull(state(2, leaderToken(8, 2), 1), nowNanos);
+        old.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
+        elected.applyFullRegistration(registration(2, leaderToken(8, 2), 1), nowNanos);
 
         old.heartbeat(leaderToken(7, 1), 1, nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
         old.applyDelta(leaderToken(7, 1), new TopicChanges(1, 2, List.of(topic("stale")), List.of()), nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
-        old.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        old.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
         RegistrationSession again = table.openSession();
-        again.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        again.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(2);
         assertThat(onlyGroup().term()).isEqualTo(8);
@@ -118,9 +118,9 @@ final class RouteTableTest {
 
     @Test
     void followerUpdateInTheSameTermDoesNotClearTheLeader() {
-        table.openSession().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        table.openSession().applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
-        table.openSession().applyFull(state(2, followerToken(7), 1), nowNanos);
+        table.openSession().applyFullRegistration(registration(2, followerToken(7), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(1);
     }
@@ -128,7 +128,7 @@ final class RouteTableTest {
     @Test
     void stepDownWithinATermClearsTheLeader() {
         RouteTable.RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
         leader.heartbeat(followerToken(7), 1, nowNanos);
 
@@ -137,9 +137,9 @@ final class RouteTableTest {
 
     @Test
     void newTermWithoutALeaderClearsTheOldLeader() {
-        table.openSession().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        table.openSession().applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
-        table.openSession().applyFull(state(2, followerToken(8), 1), nowNanos);
+        table.openSession().applyFullRegistration(registration(2, followerToken(8), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).isEmpty();
     }
@@ -147,9 +147,9 @@ final class RouteTableTest {
     @Test
     void streamCloseDisconnectsTheReplicaImmediatelyButKeepsTheRoute() {
         RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
 
-        leader.closed();
+        leader.onStreamClosed();
 
         assertThat(connectedFlags(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
@@ -160,10 +160,10 @@ final class RouteTableTest {
     void closingAnOlderStreamOfTheSameReplicaIsIgnored() {
         RegistrationSession older = table.openSession();
         RegistrationSession newer = table.openSession();
-        older.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
-        newer.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        older.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
+        newer.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
-        older.closed();
+        older.onStreamClosed();
 
         assertThat(connectedFlags(onlyGroup())).containsExactly(true, false, false);
         assertThat(older.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
@@ -172,8 +172,8 @@ final class RouteTableTest {
     @Test
     void groupExpiresOnlyAfterTheHeartbeatTimeout() {
         RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
-        leader.closed();
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        leader.onStreamClosed();
 
         table.expire(nowNanos + TimeUnit.SECONDS.toNanos(119));
         assertThat(table.groups()).hasSize(1);
@@ -186,7 +186,7 @@ final class RouteTableTest {
     @Test
     void deadGroupKeepsItsFifoTopicsWhileItsNameIsReserved() {
         RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         TopicRoute inOrder = topic("steps").toBuilder()
                 .addAcceptMessageTypes(MessageType.FIFO_VALUE)
                 .build();
@@ -199,7 +199,7 @@ final class RouteTableTest {
         assertThat(connectedFlags(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
         assertThat(onlyGroup().autoCreate().getEnabled()).isFalse();
-        assertThat(table.groupsWithRoutes()).isZero();
+        assertThat(table.liveGroupCount()).isZero();
         assertThat(table.placements("orders")).isEmpty();
         assertThat(table.placements("steps")).hasSize(1);
 
@@ -210,14 +210,14 @@ final class RouteTableTest {
     @Test
     void deadGroupThatReturnsHasAllItsTopicsAgain() {
         RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         nowNanos += TimeUnit.HOURS.toNanos(1);
         leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
         nowNanos += TimeUnit.MINUTES.toNanos(5);
         table.expire(nowNanos);
 
         assertThat(leader.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
-        assertThat(leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos))
+        assertThat(leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos))
                 .isEqualTo(new Accepted());
 
         assertThat(table.placements("orders")).hasSize(1);
@@ -227,7 +227,7 @@ final class RouteTableTest {
     @Test
     void heartbeatsKeepAGroupAlive() {
         RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
 
         for (int minute = 0; minute < 10; minute++) {
             nowNanos += TimeUnit.MINUTES.toNanos(1);
@@ -242,8 +242,8 @@ final class RouteTableTest {
     void unresponsiveReplicaExpiresAndMustRegisterAgain() {
         RegistrationSession silent = table.openSession();
         RegistrationSession leader = table.openSession();
-        silent.applyFull(state(2, followerToken(7), 1), nowNanos);
-        leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        silent.applyFullRegistration(registration(2, followerToken(7), 1), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
         nowNanos += TimeUnit.SECONDS.toNanos(120);
         leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
@@ -257,13 +257,15 @@ final class RouteTableTest {
     void wipedGroupIsRejectedWhileTheOldOneIsConnectedAndThenReplacesIt() {
         RegistrationSession old = table.openSession();
         RegistrationSession recreated = table.openSession();
-        old.applyFull(state(1, leaderToken(70, 1), 9, "orders"), nowNanos);
+        old.applyFullRegistration(registration(1, leaderToken(70, 1), 9, "orders"), nowNanos);
         RegistrationFencingToken newborn = new RegistrationFencingToken("g1", RECREATED_GROUP, 0, 1, Optional.of(1));
 
-        assertThat(recreated.applyFull(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(recreated.applyFullRegistration(registration(1, newborn, 1, "fresh"), nowNanos))
+                .isInstanceOf(Rejected.class);
         assertThat(onlyGroup().groupUuid()).isEqualTo(GROUP);
-        old.closed();
-        assertThat(recreated.applyFull(state(1, newborn, 1, "fresh"), nowNanos)).isEqualTo(new Accepted());
+        old.onStreamClosed();
+        assertThat(recreated.applyFullRegistration(registration(1, newborn, 1, "fresh"), nowNanos))
+                .isEqualTo(new Accepted());
 
         assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED_GROUP);
         assertThat(onlyGroup().term()).isEqualTo(1);
@@ -276,24 +278,26 @@ final class RouteTableTest {
     void recoveredGroupReplacesItsOldRegistrationRegardlessOfTerm() {
         RegistrationSession former = table.openSession();
         RegistrationSession recovered = table.openSession();
-        former.applyFull(state(1, leaderToken(70, 1), 9, "lost"), nowNanos);
+        former.applyFullRegistration(registration(1, leaderToken(70, 1), 9, "lost"), nowNanos);
 
-        RegistrationResult verdict = recovered.applyFull(
-                state(2, new RegistrationFencingToken("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"), nowNanos);
+        RegistrationResult verdict = recovered.applyFullRegistration(
+                registration(2, new RegistrationFencingToken("g1", GROUP, 1, 3, Optional.of(2)), 8, "orders"),
+                nowNanos);
 
         assertThat(verdict).isEqualTo(new Accepted());
         assertThat(onlyGroup().leader()).contains(2);
         assertThat(table.placements("lost")).isEmpty();
         assertThat(former.heartbeat(leaderToken(70, 1), 9, nowNanos)).isInstanceOf(Rejected.class);
-        assertThat(former.applyFull(state(1, leaderToken(71, 1), 10), nowNanos)).isInstanceOf(Rejected.class);
+        assertThat(former.applyFullRegistration(registration(1, leaderToken(71, 1), 10), nowNanos))
+                .isInstanceOf(Rejected.class);
     }
 
     @Test
     void topicChangesReportedBySeveralReplicasAreAppliedOnce() {
         RegistrationSession first = table.openSession();
         RegistrationSession second = table.openSession();
-        first.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
-        second.applyFull(state(2, followerToken(7), 1, "orders"), nowNanos);
+        first.applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        second.applyFullRegistration(registration(2, followerToken(7), 1, "orders"), nowNanos);
         TopicChanges changes = new TopicChanges(1, 3, List.of(topic("bills")), List.of("orders"));
 
         assertThat(first.applyDelta(leaderToken(7, 1), changes, nowNanos)).isEqualTo(new Accepted());
@@ -308,7 +312,7 @@ final class RouteTableTest {
     @Test
     void gapInTopicChangesRequestsFullState() {
         RegistrationSession leader = table.openSession();
-        leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        leader.applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
 
         assertThat(leader.applyDelta(
                         leaderToken(7, 1), new TopicChanges(2, 3, List.of(topic("b")), List.of()), nowNanos))
@@ -320,9 +324,9 @@ final class RouteTableTest {
 
     @Test
     void laggingReplicaDoesNotRevertTopics() {
-        table.openSession().applyFull(state(1, leaderToken(7, 1), 5, "orders", "bills"), nowNanos);
+        table.openSession().applyFullRegistration(registration(1, leaderToken(7, 1), 5, "orders", "bills"), nowNanos);
 
-        table.openSession().applyFull(state(2, followerToken(7), 4, "orders"), nowNanos);
+        table.openSession().applyFullRegistration(registration(2, followerToken(7), 4, "orders"), nowNanos);
 
         assertThat(table.placements("bills")).hasSize(1);
     }
@@ -336,9 +340,9 @@ final class RouteTableTest {
     @Test
     void addressThatAReplicaReportsForItselfTakesPrecedence() {
         ReplicaAddress moved = address(2).toBuilder().setClientPort(4711).build();
-        table.openSession().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        table.openSession().applyFullRegistration(registration(1, leaderToken(7, 1), 1), nowNanos);
         table.openSession()
-                .applyFull(
+                .applyFullRegistration(
                         new ReplicaRegistration(
                                 2,
                                 followerToken(7),
@@ -361,8 +365,8 @@ final class RouteTableTest {
     @Test
     void topicInTwoGroupsListsBothSortedByName() {
         RegistrationFencingToken other = new RegistrationFencingToken("g0", RECREATED_GROUP, 0, 1, Optional.of(1));
-        table.openSession().applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
-        table.openSession().applyFull(state(1, other, 1, "orders"), nowNanos);
+        table.openSession().applyFullRegistration(registration(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        table.openSession().applyFullRegistration(registration(1, other, 1, "orders"), nowNanos);
 
         assertThat(table.placements("orders"))
                 .extracting(TopicPlacement::group)
@@ -387,7 +391,7 @@ final class RouteTableTest {
         return new RegistrationFencingToken("g1", GROUP, 0, term, Optional.empty());
     }
 
-    private static ReplicaRegistration state(
+    private static ReplicaRegistration registration(
             int replicaId, RegistrationFencingToken token, long topicsVersion, String... topics) {
         return new ReplicaRegistration(
                 replicaId,

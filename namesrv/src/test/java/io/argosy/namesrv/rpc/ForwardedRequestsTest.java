@@ -117,7 +117,7 @@ class ForwardedRequestsTest {
                 limits,
                 new RouteSource() {
                     @Override
-                    public List<BrokerGroup> groups() {
+                    public List<BrokerGroup> routedGroupNames() {
                         return List.of(group);
                     }
 
@@ -280,6 +280,6 @@ class ForwardedRequestsTest {
                         .getCode())
                 .isEqualTo(Code.OK);
         assertThat(callers).containsExactly("rust@1", "rust@1");
-        await().until(() -> limits.responses().usedBytes() == 0);
+        await().until(() -> limits.responseBudget().usedBytes() == 0);
     }
 }

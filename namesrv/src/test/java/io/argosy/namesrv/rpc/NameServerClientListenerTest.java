@@ -191,7 +191,7 @@ final class NameServerClientListenerTest {
 
     private void register(boolean autoCreate) {
         table.openSession()
-                .applyFull(
+                .applyFullRegistration(
                         new ReplicaRegistration(
                                 2,
                                 new RegistrationFencingToken("g1", new UUID(1, 1), 0, 7, Optional.of(2)),

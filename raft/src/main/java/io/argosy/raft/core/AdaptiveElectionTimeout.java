@@ -6,7 +6,7 @@ package io.argosy.raft.core;
  * election timeout of 0.3 s would then depose every leader within seconds.
  *
  * <p>This class takes the third-longest silence of the last minute, because one or two long ones are probably just
- * process pauses. The timeout becomes four times that silence, but at most {@link #FACTOR_MAX} times the configured
+ * process pauses. The timeout becomes four times that silence, but at most {@link #TIMEOUT_MULTIPLIER_MAX} times the configured
  * value.
  */
 final class AdaptiveElectionTimeout {
@@ -15,48 +15,48 @@ final class AdaptiveElectionTimeout {
      * The maximum factor by which the election timeouts are lengthened on a lossy network. With default timing, they
      * grow from 0.3-0.6 s to at most 1.5-3 s.
      */
-    static final int FACTOR_MAX = 5;
+    static final int TIMEOUT_MULTIPLIER_MAX = 5;
 
-    private static final int MARGIN = 4;
+    private static final int TIMEOUT_TO_GAP_RATIO = 4;
     private static final long WINDOW_NANOS = 30_000_000_000L;
 
-    private final long ordinaryNanos;
-    private final long timeoutNanos;
+    private final long normalMessageGapNanos;
+    private final long baseTimeoutNanos;
     private final long timeoutMaxNanos;
 
     /**
      * The three longest gaps between consecutive messages from a peer in the current 30 s period, in descending order.
-     * The field {@code olderGaps} holds the same for the previous period.
+     * The field {@code previousLongestMessageGaps} holds the same for the previous period.
      */
-    private long[] recentGaps = new long[3];
+    private long[] currentLongestMessageGaps = new long[3];
 
-    private long[] olderGaps = new long[3];
-    private long spanEndNanos;
-    private double factor = 1;
+    private long[] previousLongestMessageGaps = new long[3];
+    private long windowEndNanos;
+    private double timeoutMultiplier = 1;
 
     AdaptiveElectionTimeout(RaftCoreConfig config, long nowNanos) {
-        this.ordinaryNanos = 2 * config.heartbeatNanos();
-        this.timeoutNanos = config.electionMinNanos();
-        this.timeoutMaxNanos = FACTOR_MAX * timeoutNanos;
-        this.spanEndNanos = nowNanos + WINDOW_NANOS;
+        this.normalMessageGapNanos = 2 * config.heartbeatNanos();
+        this.baseTimeoutNanos = config.electionMinNanos();
+        this.timeoutMaxNanos = TIMEOUT_MULTIPLIER_MAX * baseTimeoutNanos;
+        this.windowEndNanos = nowNanos + WINDOW_NANOS;
     }
 
     /** Records the time between two consecutive messages from a peer that normally sends one per heartbeat interval. */
-    void recordGap(long silenceNanos, long nowNanos) {
+    void recordMessageGap(long silenceNanos, long nowNanos) {
         // Ignore gaps of up to two heartbeat intervals, which are normal. Also ignore gaps longer than the longest
         // possible election timeout, which packet loss cannot explain.
-        if (silenceNanos <= ordinaryNanos || silenceNanos > timeoutMaxNanos) {
+        if (silenceNanos <= normalMessageGapNanos || silenceNanos > timeoutMaxNanos) {
             return;
         }
         rollWindow(nowNanos);
-        for (int i = 0; i < recentGaps.length; i++) {
-            if (silenceNanos > recentGaps[i]) {
-                long smaller = recentGaps[i];
-                recentGaps[i] = silenceNanos;
+        for (int i = 0; i < currentLongestMessageGaps.length; i++) {
+            if (silenceNanos > currentLongestMessageGaps[i]) {
+                long smaller = currentLongestMessageGaps[i];
+                currentLongestMessageGaps[i] = silenceNanos;
                 silenceNanos = smaller;
             }
         }
-        factor = computeFactor();
+        timeoutMultiplier = computeTimeoutMultiplier();
     }
 
     /**
@@ -65,27 +65,29 @@ final class AdaptiveElectionTimeout {
      */
     long scaleTimeout(long configuredNanos, long nowNanos) {
         rollWindow(nowNanos);
-        return factor == 1 ? configuredNanos : (long) (configuredNanos * factor);
+        return timeoutMultiplier == 1 ? configuredNanos : (long) (configuredNanos * timeoutMultiplier);
     }
 
     private void rollWindow(long nowNanos) {
-        if (nowNanos - spanEndNanos < 0) {
+        if (nowNanos - windowEndNanos < 0) {
             return;
         }
-        olderGaps = nowNanos - spanEndNanos < WINDOW_NANOS ? recentGaps : new long[3];
-        recentGaps = new long[3];
-        spanEndNanos = nowNanos + WINDOW_NANOS;
-        factor = computeFactor();
+        previousLongestMessageGaps = nowNanos - windowEndNanos < WINDOW_NANOS ? currentLongestMessageGaps : new long[3];
+        currentLongestMessageGaps = new long[3];
+        windowEndNanos = nowNanos + WINDOW_NANOS;
+        timeoutMultiplier = computeTimeoutMultiplier();
     }
 
-    private double computeFactor() {
+    private double computeTimeoutMultiplier() {
         int a = 0;
         int b = 0;
         long third = 0;
         for (int i = 0; i < 3; i++) {
-            third = recentGaps[a] >= olderGaps[b] ? recentGaps[a++] : olderGaps[b++];
+            third = currentLongestMessageGaps[a] >= previousLongestMessageGaps[b]
+                    ? currentLongestMessageGaps[a++]
+                    : previousLongestMessageGaps[b++];
         }
-        long wantedNanos = Math.min(MARGIN * third, timeoutMaxNanos);
-        return Math.max(1, (double) wantedNanos / timeoutNanos);
+        long wantedNanos = Math.min(TIMEOUT_TO_GAP_RATIO * third, timeoutMaxNanos);
+        return Math.max(1, (double) wantedNanos / baseTimeoutNanos);
     }
 }

@@ -8,10 +8,10 @@ final class DiskHealth {
      * A leader with a full disk waits this long for log trimming to free space. Likewise, a disk that was full counts
      * as healthy only after it has had free space for this long.
      */
-    private static final int FULL_GRACE_TIMEOUTS = 20;
+    private static final int DISK_FULL_GRACE_ELECTION_TIMEOUTS = 20;
 
     /** How many minimum election timeouts a slow disk may lag. A shorter lag delays sends less than a leader change. */
-    private static final int LAG_TIMEOUTS = 4;
+    private static final int TOLERATED_LAG_ELECTION_TIMEOUTS = 4;
 
     private static final int SLOW_GRACE_TIMEOUTS = 40;
 
@@ -23,8 +23,8 @@ final class DiskHealth {
     private long onlyThisSlowSinceNanos;
 
     // A commit index that this disk has yet to reach, and when it was observed.
-    private long awaitedIndex;
-    private long awaitedSinceNanos;
+    private long commitIndexAwaitingFsync;
+    private long awaitingFsyncSinceNanos;
 
     private boolean full;
     private long fullSinceNanos;
@@ -56,15 +56,15 @@ final class DiskHealth {
         if (!onlyThisSlow) {
             onlyThisSlowSinceNanos = nowNanos;
         }
-        if (durableIndex >= awaitedIndex) {
-            awaitedIndex = commitIndex;
-            awaitedSinceNanos = nowNanos;
+        if (durableIndex >= commitIndexAwaitingFsync) {
+            commitIndexAwaitingFsync = commitIndex;
+            awaitingFsyncSinceNanos = nowNanos;
         }
     }
 
     /** Returns whether this disk lacks an entry that was committed long ago, or has long been the only slow one. */
     boolean delaysSendsTooLong(long nowNanos) {
-        return nowNanos - awaitedSinceNanos > LAG_TIMEOUTS * electionMinNanos
+        return nowNanos - awaitingFsyncSinceNanos > TOLERATED_LAG_ELECTION_TIMEOUTS * electionMinNanos
                 || nowNanos - onlyThisSlowSinceNanos > SLOW_GRACE_TIMEOUTS * electionMinNanos;
     }
 
@@ -75,7 +75,8 @@ final class DiskHealth {
             hasSpaceSinceNanos = nowNanos;
         }
         full = fullNow;
-        wasFull = fullNow || (wasFull && nowNanos - hasSpaceSinceNanos < FULL_GRACE_TIMEOUTS * electionMaxNanos);
+        wasFull = fullNow
+                || (wasFull && nowNanos - hasSpaceSinceNanos < DISK_FULL_GRACE_ELECTION_TIMEOUTS * electionMaxNanos);
     }
 
     boolean isSlow() {
@@ -89,7 +90,7 @@ final class DiskHealth {
 
     /** Returns whether the disk is still full after there was enough time to trim old entries. */
     boolean isPersistentlyFull(long nowNanos) {
-        return full && nowNanos - fullSinceNanos >= FULL_GRACE_TIMEOUTS * electionMaxNanos;
+        return full && nowNanos - fullSinceNanos >= DISK_FULL_GRACE_ELECTION_TIMEOUTS * electionMaxNanos;
     }
 
     boolean isSlowOrFull() {

@@ -9,32 +9,32 @@ import io.argosy.raft.ReplicaId;
  */
 final class DivergenceDetector {
 
-    private static final int WINDOWS_MAX = 64;
+    private static final int HASH_WINDOWS_MAX = 64;
 
-    private final long[] localEndIndexes = new long[WINDOWS_MAX];
-    private final long[] localHashes = new long[WINDOWS_MAX];
-    private final long[] leaderEndIndexes = new long[WINDOWS_MAX];
-    private final long[] leaderHashes = new long[WINDOWS_MAX];
-    private long newestEndIndex;
+    private final long[] localHashEndIndexes = new long[HASH_WINDOWS_MAX];
+    private final long[] localHashes = new long[HASH_WINDOWS_MAX];
+    private final long[] leaderHashEndIndexes = new long[HASH_WINDOWS_MAX];
+    private final long[] leaderHashes = new long[HASH_WINDOWS_MAX];
+    private long newestHashEndIndex;
 
     /**
      * Returns the last index of the newest block of 1,024 entries that this replica has applied and hashed, or 0 if
      * there is none.
      */
-    long newestEndIndex() {
-        return newestEndIndex;
+    long newestHashEndIndex() {
+        return newestHashEndIndex;
     }
 
     long newestHash() {
-        return localHashes[slot(newestEndIndex)];
+        return localHashes[slot(newestHashEndIndex)];
     }
 
     void onApplied(long endIndex, long hash) {
         int slot = slot(endIndex);
-        localEndIndexes[slot] = endIndex;
+        localHashEndIndexes[slot] = endIndex;
         localHashes[slot] = hash;
-        newestEndIndex = endIndex;
-        compare(slot, "a leader");
+        newestHashEndIndex = endIndex;
+        compareHashes(slot, "a leader");
     }
 
     /**
@@ -47,22 +47,22 @@ final class DivergenceDetector {
             return;
         }
         int slot = slot(endIndex);
-        leaderEndIndexes[slot] = endIndex;
+        leaderHashEndIndexes[slot] = endIndex;
         leaderHashes[slot] = hash;
-        compare(slot, leader);
+        compareHashes(slot, leader);
     }
 
-    private void compare(int slot, Object leader) {
-        if (localEndIndexes[slot] == leaderEndIndexes[slot] && localHashes[slot] != leaderHashes[slot]) {
+    private void compareHashes(int slot, Object leader) {
+        if (localHashEndIndexes[slot] == leaderHashEndIndexes[slot] && localHashes[slot] != leaderHashes[slot]) {
             throw new InvariantViolation("replicas have diverged: entries "
-                    + (localEndIndexes[slot] - AppliedEntryHasher.WINDOW_ENTRIES + 1)
-                    + " to " + localEndIndexes[slot] + " hash to " + Long.toHexString(localHashes[slot])
+                    + (localHashEndIndexes[slot] - AppliedEntryHasher.WINDOW_ENTRIES + 1)
+                    + " to " + localHashEndIndexes[slot] + " hash to " + Long.toHexString(localHashes[slot])
                     + " here and to "
                     + Long.toHexString(leaderHashes[slot]) + " at " + leader);
         }
     }
 
     private static int slot(long endIndex) {
-        return (int) (endIndex / AppliedEntryHasher.WINDOW_ENTRIES) & (WINDOWS_MAX - 1);
+        return (int) (endIndex / AppliedEntryHasher.WINDOW_ENTRIES) & (HASH_WINDOWS_MAX - 1);
     }
 }

@@ -9,8 +9,8 @@ import java.util.ArrayDeque;
  */
 final class DurabilityTracker {
 
-    private final ArrayDeque<PendingWrite> requests = new ArrayDeque<>();
-    private long lastSequence;
+    private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
+    private long lastWriteSequence;
     private long durableIndex;
     private HardState durableHardState;
 
@@ -30,9 +30,9 @@ final class DurabilityTracker {
 
     /** Records a write request and returns its sequence number. */
     long recordWrite(HardState hardState, long lastIndex) {
-        lastSequence++;
-        requests.add(new PendingWrite(lastSequence, hardState, lastIndex));
-        return lastSequence;
+        lastWriteSequence++;
+        pendingWrites.add(new PendingWrite(lastWriteSequence, hardState, lastIndex));
+        return lastWriteSequence;
     }
 
     /**
@@ -42,7 +42,7 @@ final class DurabilityTracker {
      */
     void onTruncated(long fromIndex) {
         durableIndex = Math.min(durableIndex, fromIndex - 1);
-        for (PendingWrite request : requests) {
+        for (PendingWrite request : pendingWrites) {
             request.lastIndex = Math.min(request.lastIndex, fromIndex - 1);
         }
     }
@@ -54,11 +54,11 @@ final class DurabilityTracker {
      *     entries count as durable only once a request from the current term completes
      */
     void onPersisted(long sequence, long currentTerm) {
-        if (sequence > lastSequence) {
-            throw new InvariantViolation("persisted " + sequence + " but only " + lastSequence + " were issued");
+        if (sequence > lastWriteSequence) {
+            throw new InvariantViolation("persisted " + sequence + " but only " + lastWriteSequence + " were issued");
         }
-        while (!requests.isEmpty() && requests.getFirst().sequence <= sequence) {
-            PendingWrite done = requests.removeFirst();
+        while (!pendingWrites.isEmpty() && pendingWrites.getFirst().sequence <= sequence) {
+            PendingWrite done = pendingWrites.removeFirst();
             durableHardState = done.hardState;
             if (done.hardState.term() == currentTerm) {
                 durableIndex = Math.max(durableIndex, done.lastIndex);
@@ -72,7 +72,7 @@ final class DurabilityTracker {
      */
     void resetAfter(long index) {
         durableIndex = index;
-        for (PendingWrite request : requests) {
+        for (PendingWrite request : pendingWrites) {
             request.lastIndex = Math.min(request.lastIndex, index);
         }
     }

@@ -39,9 +39,9 @@ final class LogReplicator {
     private boolean sendDue;
 
     // The most recently built batch of entries. It is cached because all up-to-date peers are sent the same batch.
-    private List<LogEntry> lastSlice = List.of();
-    private long lastSliceFrom;
-    private long lastSliceLogEnd;
+    private List<LogEntry> cachedBatch = List.of();
+    private long cachedBatchFirstIndex;
+    private long logEndWhenBatchCached;
 
     LogReplicator(
             RaftCoreConfig config,
@@ -148,7 +148,7 @@ final class LogReplicator {
     }
 
     void onStreamOpened(PeerProgress peer, long session, long nowNanos) {
-        peer.session = session;
+        peer.streamSessionId = session;
         peer.streamOpen = true;
         peer.matchConfirmed = false;
         peer.readFailed = false;
@@ -175,7 +175,7 @@ final class LogReplicator {
 
     private void recordResponse(PeerProgress peer, long nowNanos) {
         if (peer.hasResponded) {
-            timeouts.recordGap(nowNanos - peer.lastSeenNanos, nowNanos);
+            timeouts.recordMessageGap(nowNanos - peer.lastSeenNanos, nowNanos);
         }
         peer.recordResponse(nowNanos);
     }
@@ -184,19 +184,19 @@ final class LogReplicator {
         recordResponse(peer, nowNanos);
         peer.diskSlow = m.diskSlow();
         peer.appliedIndex = m.appliedIndex();
-        if (m.session() != peer.session || !peer.streamOpen) {
+        if (m.session() != peer.streamSessionId || !peer.streamOpen) {
             return;
         }
         peer.lastProgressNanos = nowNanos;
         sendDue = true;
         if (m.rejected()) {
-            onRejected(peer, m, nowNanos);
+            onAppendRejected(peer, m, nowNanos);
         } else {
-            onAccepted(peer, m.index(), nowNanos);
+            onAppendAccepted(peer, m.index(), nowNanos);
         }
     }
 
-    private void onAccepted(PeerProgress peer, long index, long nowNanos) {
+    private void onAppendAccepted(PeerProgress peer, long index, long nowNanos) {
         if (index > log.lastIndex()) {
             throw new InvariantViolation(
                     "replica " + peer.id + " matches up to " + index + " but the log ends at " + log.lastIndex());
@@ -222,7 +222,7 @@ final class LogReplicator {
      * Handles a peer's rejection of an append request by moving back to an earlier index. Ignores stale rejections, and
      * never advances the match index (R19).
      */
-    private void onRejected(PeerProgress peer, AppendResponse m, long nowNanos) {
+    private void onAppendRejected(PeerProgress peer, AppendResponse m, long nowNanos) {
         long rejected = m.index();
         if (rejected < peer.matchIndex || peer.state == ReplicationState.SNAPSHOT) {
             return;
@@ -240,7 +240,7 @@ final class LogReplicator {
         long hint = Math.max(Math.min(m.hintIndex(), rejected - 1), peer.matchIndex);
         if (hint < log.firstIndex() - 1) {
             peer.becomeProbe(hint + 1, nowNanos);
-            enterSnapshot(peer);
+            enterSnapshotState(peer);
         } else {
             peer.becomeProbe(log.lastIndexWithTermAtMost(hint, m.hintTerm()) + 1, nowNanos);
         }
@@ -250,7 +250,7 @@ final class LogReplicator {
         recordResponse(peer, nowNanos);
         peer.diskSlow = m.diskSlow();
         peer.appliedIndex = m.appliedIndex();
-        peer.completeFromIndex = m.completeFromIndex();
+        peer.logCompleteFromIndex = m.logCompleteFromIndex();
         peer.confirmedReadRound = Math.max(peer.confirmedReadRound, m.readRound());
     }
 
@@ -291,8 +291,8 @@ final class LogReplicator {
                 sendAppends(peer, term, commitIndex, nowNanos);
             }
         }
-        lastSlice = List.of();
-        lastSliceFrom = 0;
+        cachedBatch = List.of();
+        cachedBatchFirstIndex = 0;
     }
 
     private void sendAppends(PeerProgress peer, long term, long commitIndex, long nowNanos) {
@@ -311,14 +311,14 @@ final class LogReplicator {
             } else {
                 // The peer needs a snapshot: the appends in flight were lost, and their entries have since been
                 // trimmed.
-                enterSnapshot(peer);
+                enterSnapshotState(peer);
                 sendAppends(peer, term, commitIndex, nowNanos);
                 return;
             }
         }
         while (canSend(peer)) {
             if (peer.nextIndex < log.firstIndex()) {
-                enterSnapshot(peer);
+                enterSnapshotState(peer);
                 sendAppends(peer, term, commitIndex, nowNanos);
                 return;
             }
@@ -326,7 +326,7 @@ final class LogReplicator {
                 readFromDisk(peer);
                 return;
             }
-            List<LogEntry> entries = slice(peer.nextIndex);
+            List<LogEntry> entries = batchStartingAt(peer.nextIndex);
             sendEntries(peer, term, commitIndex, entries, nowNanos);
         }
     }
@@ -337,12 +337,12 @@ final class LogReplicator {
             case REPLICATE ->
                 peer.nextIndex <= log.lastIndex()
                         && peer.diskReadIndex == 0
-                        && peer.inflight.hasCapacity(config.windowBytes());
+                        && peer.inflight.hasCapacity(config.inflightBytesMax());
             case SNAPSHOT -> false;
         };
     }
 
-    private void enterSnapshot(PeerProgress peer) {
+    private void enterSnapshotState(PeerProgress peer) {
         peer.state = ReplicationState.SNAPSHOT;
         peer.snapshotOfferDue = true;
         peer.inflight.clear();
@@ -350,7 +350,7 @@ final class LogReplicator {
 
     private void readFromDisk(PeerProgress peer) {
         peer.diskReadIndex = peer.nextIndex;
-        logReads.add(new LogRead(peer.id, peer.session, peer.nextIndex, config.batchBytesMax()));
+        logReads.add(new LogRead(peer.id, peer.streamSessionId, peer.nextIndex, config.batchBytesMax()));
     }
 
     /**
@@ -360,7 +360,7 @@ final class LogReplicator {
     void onLogRead(
             PeerProgress peer, long session, List<LogEntry> entries, long term, long commitIndex, long nowNanos) {
         long from = peer.diskReadIndex;
-        if (from == 0 || session != peer.session || !peer.streamOpen) {
+        if (from == 0 || session != peer.streamSessionId || !peer.streamOpen) {
             return;
         }
         peer.diskReadIndex = 0;
@@ -411,19 +411,20 @@ final class LogReplicator {
         boolean acknowledged = prev > 0 && prev <= peer.matchIndex;
         outbox.now(
                 peer.id,
-                new AppendRequest(term, prev, log.termAt(prev), commitIndex, peer.session, entries, acknowledged));
+                new AppendRequest(
+                        term, prev, log.termAt(prev), commitIndex, peer.streamSessionId, entries, acknowledged));
     }
 
-    private List<LogEntry> slice(long from) {
+    private List<LogEntry> batchStartingAt(long from) {
         if (from > log.lastIndex()) {
             return List.of();
         }
-        if (from != lastSliceFrom || lastSliceLogEnd != log.lastIndex()) {
-            lastSlice = log.slice(from, config.batchBytesMax());
-            lastSliceFrom = from;
-            lastSliceLogEnd = log.lastIndex();
+        if (from != cachedBatchFirstIndex || logEndWhenBatchCached != log.lastIndex()) {
+            cachedBatch = log.slice(from, config.batchBytesMax());
+            cachedBatchFirstIndex = from;
+            logEndWhenBatchCached = log.lastIndex();
         }
-        return lastSlice;
+        return cachedBatch;
     }
 
     void sendHeartbeats(long term, long commitIndex, long readRound, DivergenceDetector divergence) {
@@ -434,8 +435,8 @@ final class LogReplicator {
                             term,
                             commitIndex,
                             readRound,
-                            peer.session,
-                            divergence.newestEndIndex(),
+                            peer.streamSessionId,
+                            divergence.newestHashEndIndex(),
                             divergence.newestHash()));
         }
     }
@@ -444,7 +445,7 @@ final class LogReplicator {
      * Returns the highest index that is durable on a majority of the voters. The leader counts with its own durable
      * index, unless it has removed itself from the membership (R52).
      */
-    long majorityMatch(long selfDurableIndex) {
+    long majorityMatchIndex(long selfDurableIndex) {
         long[] slots = quorum.inputBuffer();
         int count = 0;
         if (selfIsVoter) {
@@ -498,14 +499,14 @@ final class LogReplicator {
      * that is getting a snapshot, because its log will lack the entries before the snapshot.
      */
     boolean isBackfilling(PeerProgress peer) {
-        return peer.state == ReplicationState.SNAPSHOT || missing.needsEntriesBelow(peer.completeFromIndex);
+        return peer.state == ReplicationState.SNAPSHOT || missing.needsEntriesBelow(peer.logCompleteFromIndex);
     }
 
-    boolean hasLogReads() {
+    boolean hasLogReadRequests() {
         return !logReads.isEmpty();
     }
 
-    List<LogRead> takeLogReads() {
+    List<LogRead> takeLogReadRequests() {
         if (logReads.isEmpty()) {
             return List.of();
         }

@@ -18,7 +18,7 @@ final class LostEntryElectionBounds {
     private final MissingDataTracker missingData;
 
     /** The term at startup, which is an upper bound for the terms of the entries that were in the log then. */
-    private final long restoredTerm;
+    private final long termAtStartup;
     /** Where the log ended before corrupt or missing entries were discarded. Persisted with the term and vote. */
     private LogEnd highestLogEnd;
 
@@ -26,20 +26,20 @@ final class LostEntryElectionBounds {
      * When this replica began to wait before letting the leader overwrite corrupt local entries whose terms are
      * unknown. The wait starts with the leader's first append, and gives a repair from a peer time to succeed.
      */
-    private OptionalLong unknownMetNanos = OptionalLong.empty();
+    private OptionalLong overwriteWaitStartNanos = OptionalLong.empty();
 
     /**
      * The ID of the replication stream that carried the last append that this replica rejected for not matching its
-     * log. The field {@code rejectedIndex} holds that append's {@code prevIndex}.
+     * log. The field {@code rejectedAppendIndex} holds that append's {@code prevIndex}.
      */
-    private long rejectedSession;
+    private long rejectedAppendSession;
 
-    private long rejectedIndex;
+    private long rejectedAppendIndex;
     /**
      * The index up to which the leader must refill this log, after a power loss destroyed acknowledged entries. Once
      * that index is durable, no committed entry is missing any more.
      */
-    private OptionalLong resendTarget = OptionalLong.empty();
+    private OptionalLong resendUpToIndex = OptionalLong.empty();
 
     LostEntryElectionBounds(
             RaftLogView log, DurabilityTracker durability, MissingDataTracker missingData, HardState restored) {
@@ -47,7 +47,7 @@ final class LostEntryElectionBounds {
         this.durability = durability;
         this.missingData = missingData;
         this.highestLogEnd = restored.highestLogEnd();
-        this.restoredTerm = restored.term();
+        this.termAtStartup = restored.term();
     }
 
     LogEnd highestLogEnd() {
@@ -60,8 +60,8 @@ final class LostEntryElectionBounds {
      */
     LogEnd logEndForVoting() {
         long atLeast = log.lastTerm();
-        LogEnd end =
-                new LogEnd(isTermUnknown(log.lastIndex()) ? Math.max(restoredTerm, atLeast) : atLeast, log.lastIndex());
+        LogEnd end = new LogEnd(
+                isTermUnknown(log.lastIndex()) ? Math.max(termAtStartup, atLeast) : atLeast, log.lastIndex());
         return end.max(highestLogEnd);
     }
 
@@ -71,7 +71,7 @@ final class LostEntryElectionBounds {
      * send that entry to others.
      */
     LogEnd logEndForCampaign(long commitIndex) {
-        long lost = missingData.firstLostAfter(commitIndex);
+        long lost = missingData.firstLostIndexAfter(commitIndex);
         long index = lost == 0 ? log.lastIndex() : lost - 1;
         return new LogEnd(log.termAt(index), index);
     }
@@ -92,13 +92,13 @@ final class LostEntryElectionBounds {
      * <p>Always returns false while a snapshot is being installed, because this class does not learn of log repairs
      * during that time.
      */
-    boolean hasPossiblyTornAfter(LogEnd end, long commitIndex) {
+    boolean mayHaveTornEntriesAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
         long common = log.termAt(index) == end.term() ? Math.min(index, end.index()) : index;
         return !end.isBehind(highestLogEnd)
                 && common >= commitIndex
                 && !missingData.installingSnapshot()
-                && missingData.firstUnknownTermAfter(commitIndex) == 0
+                && missingData.nextIndexWithUnknownTerm(commitIndex) == 0
                 && missingData.isPossiblyTorn(common + 1);
     }
 
@@ -115,7 +115,7 @@ final class LostEntryElectionBounds {
      * along the log, so the entry's term lies between the nearest known terms before and after it.
      */
     boolean mayBeOfTerm(long index, long entryTerm) {
-        long behind = missingData.firstKnownTermAfter(index);
+        long behind = missingData.nextIndexWithKnownTerm(index);
         return log.termAt(index) <= entryTerm && (behind > log.lastIndex() || entryTerm <= log.termAt(behind));
     }
 
@@ -134,9 +134,9 @@ final class LostEntryElectionBounds {
      * @param firstIndex the index of the first such entry that is not committed, or 0 if there is none
      * @param prevTermUnknown whether those entries make it impossible to check the request's {@code prevIndex} and
      *     {@code prevTerm}
-     * @param isReplaced whether the leader's entries overwrite the corrupt entries
+     * @param overwrittenByLeader whether the leader's entries overwrite the corrupt entries
      */
-    record LostTermGap(long firstIndex, boolean prevTermUnknown, boolean isReplaced) {
+    record LostTermGap(long firstIndex, boolean prevTermUnknown, boolean overwrittenByLeader) {
 
         private static final LostTermGap NONE = new LostTermGap(0, false, false);
 
@@ -153,9 +153,9 @@ final class LostEntryElectionBounds {
      * Determines how corrupt local entries with unknown terms affect an append request. Returns
      * {@link LostTermGap#NONE} if there are no such entries.
      */
-    LostTermGap lostTermGap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
+    LostTermGap checkAppendAgainstLostTerms(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
         boolean replaced = mayOverwriteUnknownTerms(commitIndex, m.commitIndex(), nowNanos, spanNanos);
-        long first = missingData.firstUnknownTermAfter(commitIndex);
+        long first = missingData.nextIndexWithUnknownTerm(commitIndex);
         if (first == 0) {
             return LostTermGap.NONE;
         }
@@ -169,15 +169,15 @@ final class LostEntryElectionBounds {
      * without truncating the log.
      */
     private boolean mayOverwriteUnknownTerms(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
-        long unknown = missingData.firstUnknownTermAfter(commitIndex);
+        long unknown = missingData.nextIndexWithUnknownTerm(commitIndex);
         if (unknown == 0 || leaderCommitIndex >= unknown) {
-            unknownMetNanos = OptionalLong.empty();
+            overwriteWaitStartNanos = OptionalLong.empty();
             return false;
         }
-        if (unknownMetNanos.isEmpty()) {
-            unknownMetNanos = OptionalLong.of(nowNanos);
+        if (overwriteWaitStartNanos.isEmpty()) {
+            overwriteWaitStartNanos = OptionalLong.of(nowNanos);
         }
-        return nowNanos - unknownMetNanos.getAsLong() >= spanNanos;
+        return nowNanos - overwriteWaitStartNanos.getAsLong() >= spanNanos;
     }
 
     // ------------------------------------------------------------ where the log ended before entries were lost
@@ -199,9 +199,9 @@ final class LostEntryElectionBounds {
      * Records that this replica rejected an append because it does not match the local log. The session identifies the
      * leader's replication stream on which the append arrived.
      */
-    void recordRejection(long session, long prevIndex) {
-        rejectedSession = session;
-        rejectedIndex = prevIndex;
+    void recordAppendRejection(long session, long prevIndex) {
+        rejectedAppendSession = session;
+        rejectedAppendIndex = prevIndex;
     }
 
     /**
@@ -214,9 +214,9 @@ final class LostEntryElectionBounds {
      * from a lower index. The log must be refilled up to the commit index in that retried append.
      */
     void updateResendTarget(AppendRequest m, long term) {
-        if (highestLogEnd.isUnknown() && highestLogEnd.term() == term && resendTarget.isEmpty()) {
-            if (m.session() != rejectedSession || m.prevIndex() < rejectedIndex) {
-                resendTarget = OptionalLong.of(Math.max(m.prevIndex(), m.commitIndex()));
+        if (highestLogEnd.isUnknown() && highestLogEnd.term() == term && resendUpToIndex.isEmpty()) {
+            if (m.session() != rejectedAppendSession || m.prevIndex() < rejectedAppendIndex) {
+                resendUpToIndex = OptionalLong.of(Math.max(m.prevIndex(), m.commitIndex()));
             }
         }
     }
@@ -225,32 +225,32 @@ final class LostEntryElectionBounds {
      * Stops voting as if this replica still had its lost entries, once that is safe. It is safe when each lost entry
      * has been restored or can no longer be committed. Must be called whenever the durable index advances.
      */
-    void clearIfRestored(long term, long commitIndex) {
+    void clearIfLostEntriesRestored(long term, long commitIndex) {
         if (highestLogEnd.equals(LogEnd.NONE)) {
             return;
         }
         if (isResendComplete(term)
-                || (missingData.firstUnknownTermAfter(commitIndex) == 0
+                || (missingData.nextIndexWithUnknownTerm(commitIndex) == 0
                         && log.firstIndex() <= durability.durableIndex()
-                        && !durableEnd().isBehind(highestLogEnd))) {
+                        && !durableLogEnd().isBehind(highestLogEnd))) {
             highestLogEnd = LogEnd.NONE;
         }
     }
 
-    private LogEnd durableEnd() {
+    private LogEnd durableLogEnd() {
         return new LogEnd(log.termAt(durability.durableIndex()), durability.durableIndex());
     }
 
     /**
      * Returns whether the current leader has refilled this log, after a power loss destroyed an unknown number of
-     * acknowledged entries. The log counts as refilled once it is durable up to {@code resendTarget}. Its last durable
+     * acknowledged entries. The log counts as refilled once it is durable up to {@code resendUpToIndex}. Its last durable
      * entry must also be from the current term.
      */
     private boolean isResendComplete(long term) {
         return highestLogEnd.isUnknown()
                 && highestLogEnd.term() == term
-                && resendTarget.isPresent()
-                && durability.durableIndex() >= resendTarget.getAsLong()
+                && resendUpToIndex.isPresent()
+                && durability.durableIndex() >= resendUpToIndex.getAsLong()
                 && log.termAt(durability.durableIndex()) == term;
     }
 }

@@ -44,17 +44,17 @@ final class MembershipChangeValidator {
     ValidationResult validate(MembershipChange change, Membership now, long nowNanos) {
         try {
             if (change instanceof MembershipChange.AddLearner add) {
-                return add(add.member(), now);
+                return validateAddition(add.member(), now);
             } else if (change instanceof MembershipChange.Promote promote) {
-                return promote(promote.id(), now, nowNanos);
+                return validatePromotion(promote.id(), now, nowNanos);
             } else if (change instanceof MembershipChange.Remove remove) {
-                return remove(remove.id(), now, nowNanos);
+                return validateRemoval(remove.id(), now, nowNanos);
             } else if (change instanceof MembershipChange.SetPriority prioritise) {
                 return now.member(prioritise.id()).isEmpty()
-                        ? denyUnknown(prioritise.id(), now)
+                        ? denyUnknownReplica(prioritise.id(), now)
                         : new ValidationResult.Allowed(now.withPriority(prioritise.id(), prioritise.priority()));
             } else if (change instanceof MembershipChange.ChangeFlush changeFlush) {
-                return new ValidationResult.Allowed(now.withFlush(changeFlush.flush()));
+                return new ValidationResult.Allowed(now.withFlushMode(changeFlush.flush()));
             } else {
                 throw new AssertionError(change);
             }
@@ -63,7 +63,7 @@ final class MembershipChangeValidator {
         }
     }
 
-    private static ValidationResult add(RaftMember member, Membership now) {
+    private static ValidationResult validateAddition(RaftMember member, Membership now) {
         if (now.isRetired(member.id())) {
             return deny(
                     Reason.ID_RETIRED,
@@ -96,13 +96,13 @@ final class MembershipChangeValidator {
         return new ValidationResult.Allowed(now.withLearner(member));
     }
 
-    private ValidationResult promote(ReplicaId id, Membership now, long nowNanos) {
+    private ValidationResult validatePromotion(ReplicaId id, Membership now, long nowNanos) {
         if (now.voter(id).isPresent()) {
             return deny(Reason.ALREADY_VOTER, "replica " + id + " is already a voter: no change is needed");
         }
         int position = replicator.peerIndexOf(id);
         if (now.learner(id).isEmpty() || position < 0) {
-            return denyUnknown(id, now);
+            return denyUnknownReplica(id, now);
         }
         PeerProgress peer = replicator.peers()[position];
         if (!replicator.isLive(peer, nowNanos)) {
@@ -126,25 +126,25 @@ final class MembershipChangeValidator {
         return checkQuorum(now.withPromoted(id), nowNanos);
     }
 
-    private ValidationResult remove(ReplicaId id, Membership now, long nowNanos) {
+    private ValidationResult validateRemoval(ReplicaId id, Membership now, long nowNanos) {
         if (now.learner(id).isPresent()) {
             return new ValidationResult.Allowed(now.without(id));
         }
         if (now.voter(id).isEmpty()) {
-            return denyUnknown(id, now);
+            return denyUnknownReplica(id, now);
         }
         if (now.voters().size() == 1) {
             return deny(Reason.LAST_VOTER, "replica " + id + " is the only voter: promote another replica first");
         }
         if (missingData.isBackfilling() && !config.self().equals(id)) {
-            return denyLastCopy(config.self(), id);
+            return denyRemovingLastLogCopy(config.self(), id);
         }
         for (PeerProgress peer : replicator.peers()) {
             if (!peer.voter || peer.id.equals(id) || !replicator.isBackfilling(peer)) {
                 continue;
             }
-            if (peer.hasReportedRange()) {
-                return denyLastCopy(peer.id, id);
+            if (peer.hasReportedLogRange()) {
+                return denyRemovingLastLogCopy(peer.id, id);
             }
             // This voter has not yet reported which entries it has, so the replica being removed might hold their last
             // copy. Wait for the report only if the voter is responsive. Otherwise a dead voter would block every
@@ -174,14 +174,14 @@ final class MembershipChangeValidator {
                                 + ": start the others, or first remove the replicas that are permanently lost");
     }
 
-    private static ValidationResult denyLastCopy(ReplicaId backfilling, ReplicaId removed) {
+    private static ValidationResult denyRemovingLastLogCopy(ReplicaId backfilling, ReplicaId removed) {
         return deny(
                 Reason.HOLLOW,
                 "replica " + backfilling + " is still backfilling older messages, and replica " + removed
                         + " may have the last copy: wait until the backfill has finished");
     }
 
-    private static ValidationResult denyUnknown(ReplicaId id, Membership now) {
+    private static ValidationResult denyUnknownReplica(ReplicaId id, Membership now) {
         return deny(
                 Reason.UNKNOWN_REPLICA,
                 now.isRetired(id)

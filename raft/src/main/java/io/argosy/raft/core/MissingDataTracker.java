@@ -13,7 +13,7 @@ final class MissingDataTracker {
     /** The ranges of log entries that are corrupt or missing on the local disk, in ascending order. */
     private List<LostEntryRange> corruptRanges = List.of();
     /** The lowest index such that the local log has all entries from there on, with none trimmed or corrupt. */
-    private long completeFromIndex;
+    private long logCompleteFromIndex;
     /** The lowest log index whose entry the state machine still needs to read. */
     private long firstNeededIndex = Long.MAX_VALUE;
 
@@ -27,7 +27,7 @@ final class MissingDataTracker {
      * Whether the state machine needs a snapshot only because it cannot apply a corrupt or missing local entry.
      * Repairing that entry then makes the snapshot unnecessary.
      */
-    private boolean stoppedByLoss;
+    private boolean applyBlockedByLostEntry;
 
     /**
      * Replaces the recorded ranges of corrupt or missing log entries, and returns whether they changed.
@@ -35,10 +35,10 @@ final class MissingDataTracker {
      * @param durableIndex the last index on disk; corruption beyond it is ignored, because those entries have been
      *     truncated since it was found
      */
-    boolean corrupt(List<LostEntryRange> ranges, long durableIndex) {
+    boolean updateCorruptRanges(List<LostEntryRange> ranges, long durableIndex) {
         List<LostEntryRange> before = corruptRanges;
         corruptRanges = truncateRanges(ranges, durableIndex + 1);
-        if (stoppedByLoss && neededSnapshotIndex.isPresent() && !isLost(neededSnapshotIndex.getAsLong())) {
+        if (applyBlockedByLostEntry && neededSnapshotIndex.isPresent() && !isLost(neededSnapshotIndex.getAsLong())) {
             neededSnapshotIndex = OptionalLong.empty(); // The entry was repaired from a peer.
         }
         return !corruptRanges.equals(before);
@@ -72,7 +72,7 @@ final class MissingDataTracker {
     }
 
     /** Returns the index of the first corrupt or missing entry after the given index, or 0 if there is none. */
-    long firstLostAfter(long index) {
+    long firstLostIndexAfter(long index) {
         for (LostEntryRange range : corruptRanges) {
             if (range.to() > index) {
                 return Math.max(range.from(), index + 1);
@@ -85,7 +85,7 @@ final class MissingDataTracker {
      * Returns the index of the first corrupt or missing entry after the given index whose term is also unknown, or 0 if
      * there is none.
      */
-    long firstUnknownTermAfter(long index) {
+    long nextIndexWithUnknownTerm(long index) {
         for (LostEntryRange range : corruptRanges) {
             if (range.to() > index && !range.termsKnown()) {
                 return Math.max(range.from(), index + 1);
@@ -95,7 +95,7 @@ final class MissingDataTracker {
     }
 
     private boolean isLost(long index) {
-        return firstLostAfter(index - 1) == index;
+        return firstLostIndexAfter(index - 1) == index;
     }
 
     /** Returns whether the entry is corrupt or missing, and its term is also unknown. */
@@ -109,7 +109,7 @@ final class MissingDataTracker {
     }
 
     /** Returns the first index after the given one that is not a corrupt entry with an unreadable term. */
-    long firstKnownTermAfter(long index) {
+    long nextIndexWithKnownTerm(long index) {
         long next = index + 1;
         for (LostEntryRange range : corruptRanges) {
             if (range.from() <= next && next <= range.to() && !range.termsKnown()) {
@@ -139,12 +139,12 @@ final class MissingDataTracker {
      * are already committed do not limit the result.
      */
     long ackableIndex(long verified, long commitIndex) {
-        long lost = firstLostAfter(commitIndex);
+        long lost = firstLostIndexAfter(commitIndex);
         return lost == 0 ? verified : Math.min(verified, lost - 1);
     }
 
-    void setLogRange(long completeFromIndex, long neededFromIndex) {
-        this.completeFromIndex = completeFromIndex;
+    void setLogRange(long logCompleteFromIndex, long neededFromIndex) {
+        this.logCompleteFromIndex = logCompleteFromIndex;
         firstNeededIndex = Math.max(1, neededFromIndex);
     }
 
@@ -152,8 +152,8 @@ final class MissingDataTracker {
      * Returns the index from which the log has no trimmed or corrupt entries, as reported to peers. A replica that
      * needs a snapshot returns a value beyond any index, which means that it has no usable entries.
      */
-    long completeFromIndex() {
-        return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFromIndex;
+    long logCompleteFromIndex() {
+        return needsSnapshot() ? Long.MAX_VALUE - 1 : logCompleteFromIndex;
     }
 
     /** Returns whether the state machine still needs to read any log entry below the given index. */
@@ -162,7 +162,7 @@ final class MissingDataTracker {
     }
 
     boolean isBackfilling() {
-        return needsEntriesBelow(completeFromIndex);
+        return needsEntriesBelow(logCompleteFromIndex);
     }
 
     /**
@@ -185,7 +185,7 @@ final class MissingDataTracker {
      * the given index any more.
      */
     void requestSnapshot(long upToIndex) {
-        stoppedByLoss = isLost(upToIndex) && (neededSnapshotIndex.isEmpty() || stoppedByLoss);
+        applyBlockedByLostEntry = isLost(upToIndex) && (neededSnapshotIndex.isEmpty() || applyBlockedByLostEntry);
         neededSnapshotIndex = OptionalLong.of(Math.max(upToIndex, neededSnapshotIndex.orElse(0)));
     }
 
@@ -206,7 +206,7 @@ final class MissingDataTracker {
         return installingSnapshot;
     }
 
-    void installing(boolean begun) {
+    void setInstallingSnapshot(boolean begun) {
         installingSnapshot = begun;
     }
 }

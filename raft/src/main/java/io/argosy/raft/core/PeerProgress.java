@@ -33,7 +33,7 @@ final class PeerProgress {
 
     // The number that identifies the current network stream for appends to this peer. A response that carries a
     // different number belongs to an earlier stream and is stale (R27).
-    long session;
+    long streamSessionId;
     boolean streamOpen;
 
     ReplicationState state = ReplicationState.PROBE;
@@ -84,10 +84,10 @@ final class PeerProgress {
      * The index from which the peer's log has no trimmed or corrupt entries (D2). Until the peer reports it, the leader
      * assumes that the peer is still fetching older entries.
      */
-    long completeFromIndex = Long.MAX_VALUE;
+    long logCompleteFromIndex = Long.MAX_VALUE;
 
-    boolean hasReportedRange() {
-        return completeFromIndex != Long.MAX_VALUE;
+    boolean hasReportedLogRange() {
+        return logCompleteFromIndex != Long.MAX_VALUE;
     }
 
     void recordResponse(long nowNanos) {
@@ -109,7 +109,7 @@ final class PeerProgress {
         confirmedReadRound = 0;
         diskSlow = false;
         appliedIndex = 0;
-        completeFromIndex = Long.MAX_VALUE;
+        logCompleteFromIndex = Long.MAX_VALUE;
         readFailed = false;
         diskReadIndex = 0;
         becomeProbe(next, nowNanos);

@@ -59,7 +59,7 @@ public final class RaftCore {
     private final ReadIndexQueue reads = new ReadIndexQueue();
     private final MissingDataTracker missing = new MissingDataTracker();
     private final LostEntryElectionBounds electionBounds;
-    private final TreeMap<ReplicaId, Long> openSessions = new TreeMap<>();
+    private final TreeMap<ReplicaId, Long> streamSessionsByPeer = new TreeMap<>();
     private final LogReplicator replicator;
     private final CatchUpTracker catchUp = new CatchUpTracker();
     private final DivergenceDetector divergence = new DivergenceDetector();
@@ -75,7 +75,7 @@ public final class RaftCore {
      * Whether this replica may take part in Raft; if not, it ignores all inputs. False until the replica has joined a
      * Raft group. Also false if the membership lists its ID with another data directory, as after a disk wipe.
      */
-    private boolean participates;
+    private boolean participatesInGroup;
 
     private boolean voter;
     private int priority = RaftMember.PRIORITY_DEFAULT;
@@ -84,11 +84,11 @@ public final class RaftCore {
     // Persistent state (Raft paper, figure 2).
     private long term;
     private Optional<ReplicaId> votedFor;
-    private HardState handedHardState;
+    private HardState lastEmittedHardState;
 
     // Volatile state. lastApplied <= commitIndex <= lastIndex
     private RaftRole role = RaftRole.FOLLOWER;
-    private final List<RoleChangeReason> pendingRoleReasons = new ArrayList<>();
+    private final List<RoleChangeReason> pendingRoleChangeReasons = new ArrayList<>();
     private RoleChangeReason leaderLossReason = RoleChangeReason.LEADER_DOWN;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
@@ -97,22 +97,22 @@ public final class RaftCore {
      * The highest index up to which this log is known to match the current leader's, based on the appends received
      * since startup.
      */
-    private long verifiedIndex;
+    private long lastIndexMatchingLeader;
 
     private boolean electable;
 
     // Election state.
     private long electionDeadlineNanos;
-    private long leaderHeardNanos;
-    /** The term of the last message received from a leader, which arrived at {@code leaderHeardNanos}. */
-    private long leaderHeardTerm;
+    private long lastLeaderContactNanos;
+    /** The term of the last message received from a leader, which arrived at {@code lastLeaderContactNanos}. */
+    private long lastLeaderContactTerm;
     /**
      * Whether the last leader is known to have died or resigned, and no new leader is known yet. For a limited time,
      * this replica then reports the leader's loss in its vote requests, and retries elections with short timeouts.
      */
     private boolean leaderLost;
 
-    private long fastRetryEndNanos;
+    private long fastElectionRetryEndNanos;
     /** This candidate's vote request, and the time at which it is resent to the voters that have not responded. */
     private Optional<VoteRequest> voteRequest = Optional.empty();
 
@@ -124,7 +124,7 @@ public final class RaftCore {
     private boolean heartbeatDue;
     private Optional<LeadershipTransfer> transfer = Optional.empty();
     /** When this leader next looks for a more suitable leader, such as a replica with a higher priority. */
-    private long betterLeaderDueNanos;
+    private long nextPreferredLeaderCheckNanos;
     /**
      * Whether this leader's removal from the membership is committed. If so, it steps down at the end of the current
      * event loop iteration (R52).
@@ -134,7 +134,7 @@ public final class RaftCore {
     private Optional<ReplicaId> snapshotSource = Optional.empty();
 
     // The values last reported to the event loop, and the output that takeEffects() has not returned yet.
-    private long handedApplyIndex;
+    private long lastEmittedApplyIndex;
     private RoleChange lastRoleChange;
     private boolean configChanged;
     private List<ReadReady> readsReady = new ArrayList<>();
@@ -150,10 +150,10 @@ public final class RaftCore {
         this.term = restored.hardState().term();
         this.votedFor = restored.hardState().votedFor();
         this.electionBounds = new LostEntryElectionBounds(log, durability, missing, restored.hardState());
-        this.handedHardState = restored.hardState();
+        this.lastEmittedHardState = restored.hardState();
         this.commitIndex = restored.appliedIndex();
         this.lastApplied = restored.appliedIndex();
-        this.handedApplyIndex = restored.appliedIndex();
+        this.lastEmittedApplyIndex = restored.appliedIndex();
         this.electable = restored.electable();
         this.lastRoleChange = new RoleChange(RaftRole.FOLLOWER, term, Optional.empty());
         this.disk = new DiskHealth(config);
@@ -181,11 +181,11 @@ public final class RaftCore {
         }
         configChanged = true;
         Membership membership = memberships.current().get().membership();
-        participates = !membership.hasStoreMismatch(config.self(), config.storeUuid());
-        voter = participates && membership.voter(config.self()).isPresent();
+        participatesInGroup = !membership.hasStoreMismatch(config.self(), config.storeUuid());
+        voter = participatesInGroup && membership.voter(config.self()).isPresent();
         priority = membership.member(config.self()).map(RaftMember::priority).orElse(RaftMember.PRIORITY_DEFAULT);
         votes = newVoteTally(membership);
-        replicator.reconfigure(membership, openSessions, role == RaftRole.LEADER, nowNanos);
+        replicator.reconfigure(membership, streamSessionsByPeer, role == RaftRole.LEADER, nowNanos);
         if (role == RaftRole.LEADER) {
             // A smaller majority may have been reached already (R46).
             advanceCommit();
@@ -200,8 +200,8 @@ public final class RaftCore {
      * indicates that this process was paused, and advances the timers by only one tick (R48).
      */
     public void tick(long nowNanos) {
-        readClock(nowNanos);
-        if (!participates) {
+        updateCurrentTime(nowNanos);
+        if (!participatesInGroup) {
             return;
         }
         if (role == RaftRole.LEADER) {
@@ -217,8 +217,8 @@ public final class RaftCore {
      * Returns the time from the last input until the next timer is due. The event loop need not call {@link #tick}
      * before then. Returns 0 if every tick is needed.
      */
-    public long idleNanos() {
-        if (!participates) {
+    public long nanosUntilNextTimer() {
+        if (!participatesInGroup) {
             return Long.MAX_VALUE;
         }
         return switch (role) {
@@ -229,8 +229,8 @@ public final class RaftCore {
     }
 
     public void receive(ReplicaId from, RaftMessage message, long nowNanos) {
-        readClock(nowNanos);
-        if (!participates) {
+        updateCurrentTime(nowNanos);
+        if (!participatesInGroup) {
             return;
         }
         // Process messages from non-members too, because this log may not yet have the entry that added the sender
@@ -326,13 +326,14 @@ public final class RaftCore {
         } else if (role == RaftRole.LEADER) {
             advanceCommit();
         }
-        electionBounds.clearIfRestored(term, commitIndex);
+        electionBounds.clearIfLostEntriesRestored(term, commitIndex);
         evictOldEntries();
     }
 
     public void onApplied(long index) {
-        if (index < lastApplied || index > handedApplyIndex) {
-            throw new InvariantViolation("applied " + index + " outside of " + lastApplied + ".." + handedApplyIndex);
+        if (index < lastApplied || index > lastEmittedApplyIndex) {
+            throw new InvariantViolation(
+                    "applied " + index + " outside of " + lastApplied + ".." + lastEmittedApplyIndex);
         }
         lastApplied = index;
         memberships.discardBelow(index);
@@ -344,7 +345,7 @@ public final class RaftCore {
      *
      * @throws InvariantViolation if a leader reported a different hash for the same entries
      */
-    public void onAppliedHash(long endIndex, long hash) {
+    public void onAppliedEntriesHashed(long endIndex, long hash) {
         divergence.onApplied(endIndex, hash);
     }
 
@@ -352,17 +353,17 @@ public final class RaftCore {
      * Reports that a new network stream for append requests to the peer is open. The session number identifies the new
      * stream. Requests that were sent on earlier streams may have been lost.
      */
-    public void onPeerReset(ReplicaId peer, long session) {
-        openSessions.put(peer, session);
+    public void onPeerStreamOpened(ReplicaId peer, long session) {
+        streamSessionsByPeer.put(peer, session);
         int position = replicator.peerIndexOf(peer);
         if (position >= 0) {
             replicator.onStreamOpened(replicator.peers()[position], session, nowNanos);
         }
     }
 
-    /** Reports that the append stream to the peer broke. The peer gets only heartbeats until {@link #onPeerReset}. */
+    /** Reports that the append stream to the peer broke. The peer gets only heartbeats until {@link #onPeerStreamOpened}. */
     public void onPeerUnreachable(ReplicaId peer) {
-        openSessions.remove(peer);
+        streamSessionsByPeer.remove(peer);
         int position = replicator.peerIndexOf(peer);
         if (position >= 0) {
             replicator.onStreamBroken(replicator.peers()[position], nowNanos);
@@ -373,9 +374,9 @@ public final class RaftCore {
      * Reports that the peer's process has died: its connections were reset and a new connection is refused. If the peer
      * was the leader, an election starts without waiting for the election timeout.
      */
-    public void onPeerLost(ReplicaId peer, long nowNanos) {
-        readClock(nowNanos);
-        if (participates && role == RaftRole.FOLLOWER && isLeader(peer)) {
+    public void onPeerProcessDied(ReplicaId peer, long nowNanos) {
+        updateCurrentTime(nowNanos);
+        if (participatesInGroup && role == RaftRole.FOLLOWER && isLeader(peer)) {
             onLeaderLost(peer, RoleChangeReason.LEADER_DOWN);
         }
     }
@@ -399,7 +400,7 @@ public final class RaftCore {
      * @param oldestPendingNanos the age of the oldest unfinished write or fsync, or 0 if there is none
      */
     public void onDiskLatency(long oldestPendingNanos, long nowNanos) {
-        readClock(nowNanos);
+        updateCurrentTime(nowNanos);
         disk.updateSlowness(oldestPendingNanos, this.nowNanos);
         boolean onlyThisSlow =
                 disk.isSlow() && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos());
@@ -444,7 +445,7 @@ public final class RaftCore {
         if (missing.installingSnapshot()) {
             return; // The log is being replaced. Remaining corruption is reported again.
         }
-        if (missing.corrupt(ranges, durability.durableIndex())) {
+        if (missing.updateCorruptRanges(ranges, durability.durableIndex())) {
             electable(missing.isIntact());
             if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // It campaigned with a log that it no longer has.
@@ -527,7 +528,7 @@ public final class RaftCore {
                 return SnapshotAction.NOT_YET;
             }
         }
-        missing.installing(true);
+        missing.setInstallingSnapshot(true);
         return hasEntry ? SnapshotAction.STATE_ONLY : SnapshotAction.STATE_AND_LOG;
     }
 
@@ -540,7 +541,7 @@ public final class RaftCore {
         missing.onSnapshotInstalled();
         commitIndex = Math.max(commitIndex, index);
         lastApplied = index;
-        handedApplyIndex = Math.max(handedApplyIndex, index);
+        lastEmittedApplyIndex = Math.max(lastEmittedApplyIndex, index);
         memberships.discardBelow(index);
     }
 
@@ -553,14 +554,14 @@ public final class RaftCore {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
         }
         missing.onSnapshotInstalled();
-        missing.corrupt(List.of(), index);
+        missing.updateCorruptRanges(List.of(), index);
         electable = true;
         log.resetAfter(index, snapshotTerm);
-        verifiedIndex = Math.min(verifiedIndex, index);
+        lastIndexMatchingLeader = Math.min(lastIndexMatchingLeader, index);
         durability.resetAfter(index);
         commitIndex = index;
         lastApplied = index;
-        handedApplyIndex = index;
+        lastEmittedApplyIndex = index;
         config.ifPresent(memberships::resetTo);
         reconfigure();
     }
@@ -570,7 +571,7 @@ public final class RaftCore {
     }
 
     /** Reports that entries fetched from a peer were added before the start of the log. */
-    public void onPrepended(long firstIndex, List<TermStart> older) {
+    public void onEntriesPrepended(long firstIndex, List<TermStart> older) {
         log.prepend(firstIndex, older);
     }
 
@@ -579,7 +580,7 @@ public final class RaftCore {
      * may be wrong, because an unreadable entry has a guessed term and hides any membership in it. Call this before
      * reporting the repair to {@link #onCorruption}, after which this replica may become the leader.
      */
-    public void onRepaired(List<TermStart> terms, List<IndexedMembership> memberships) {
+    public void onLogRepaired(List<TermStart> terms, List<IndexedMembership> memberships) {
         if (missing.installingSnapshot()) {
             return; // A snapshot may already have replaced the log on disk.
         }
@@ -613,7 +614,7 @@ public final class RaftCore {
      * entry 1. A replica that is not in the initial membership then waits for the entry that adds it.
      */
     public void onJoined(Membership membership, long nowNanos) {
-        readClock(nowNanos);
+        updateCurrentTime(nowNanos);
         if (memberships.current().isPresent()) {
             throw new InvariantViolation("adopted twice");
         }
@@ -633,7 +634,7 @@ public final class RaftCore {
         if (role != RaftRole.LEADER) {
             return;
         }
-        pendingRoleReasons.add(reason);
+        pendingRoleChangeReasons.add(reason);
         for (PeerProgress peer : replicator.peers()) {
             outbox.now(peer.id, new LeaderResigned(term));
         }
@@ -664,7 +665,7 @@ public final class RaftCore {
      * toward the quorum.
      */
     public RaftAdminDecision validate(MembershipChange change, long nowNanos) {
-        readClock(nowNanos);
+        updateCurrentTime(nowNanos);
         if (role != RaftRole.LEADER) {
             return new RaftAdminDecision.NotLeader(leader);
         }
@@ -695,7 +696,7 @@ public final class RaftCore {
      * @param to the target, or empty to select the best voter
      */
     public RaftAdminDecision transferLeadership(Optional<ReplicaId> to, long nowNanos) {
-        readClock(nowNanos);
+        updateCurrentTime(nowNanos);
         if (role != RaftRole.LEADER) {
             return new RaftAdminDecision.NotLeader(leader);
         }
@@ -739,14 +740,14 @@ public final class RaftCore {
     // --------------------------------------------------------------------------------------------------- effects
 
     public boolean hasEffects() {
-        return outbox.hasImmediate()
+        return outbox.hasImmediateMessages()
                 || needsPersist()
-                || applyIndex() > handedApplyIndex
+                || highestApplicableIndex() > lastEmittedApplyIndex
                 || !readsReady.isEmpty()
                 || !failedReads.isEmpty()
                 || roleChanged()
                 || configChanged
-                || replicator.hasLogReads()
+                || replicator.hasLogReadRequests()
                 || snapshotSource.isPresent()
                 || (role == RaftRole.LEADER && (heartbeatDue || replicator.sendDue() || canBeginReads()));
     }
@@ -773,26 +774,26 @@ public final class RaftCore {
                 stepDownAfterRemoval();
             }
         }
-        Optional<PersistRequest> persist = needsPersist() ? Optional.of(persist()) : Optional.empty();
-        handedApplyIndex = applyIndex();
+        Optional<PersistRequest> persist = needsPersist() ? Optional.of(takePersistRequest()) : Optional.empty();
+        lastEmittedApplyIndex = highestApplicableIndex();
         Optional<RoleChange> roleChange = Optional.empty();
         if (roleChanged()) {
-            lastRoleChange = new RoleChange(role, term, leader, pendingRoleReasons);
+            lastRoleChange = new RoleChange(role, term, leader, pendingRoleChangeReasons);
             roleChange = Optional.of(lastRoleChange);
         }
-        pendingRoleReasons.clear();
+        pendingRoleChangeReasons.clear();
         Optional<ReplicaId> snapshotFrom = snapshotSource;
         snapshotSource = Optional.empty();
         checkIndexInvariants();
         return new RaftOutput(
                 persist,
-                outbox.takeImmediate(),
-                handedApplyIndex,
-                takeReadsReady(),
-                takeReadsFailed(),
+                outbox.takeImmediateMessages(),
+                lastEmittedApplyIndex,
+                takeReadyReads(),
+                takeFailedReads(),
                 roleChange,
                 takeConfigChange(),
-                replicator.takeLogReads(),
+                replicator.takeLogReadRequests(),
                 snapshotFrom);
     }
 
@@ -802,10 +803,10 @@ public final class RaftCore {
      * inconsistent state.
      */
     private void checkIndexInvariants() {
-        boolean ordered = lastApplied <= handedApplyIndex
-                && handedApplyIndex <= commitIndex
+        boolean ordered = lastApplied <= lastEmittedApplyIndex
+                && lastEmittedApplyIndex <= commitIndex
                 && commitIndex <= log.lastIndex()
-                && handedApplyIndex <= durability.durableIndex()
+                && lastEmittedApplyIndex <= durability.durableIndex()
                 && durability.durableIndex() <= log.lastIndex()
                 && log.lastTerm() <= term
                 && (role != RaftRole.LEADER || durability.durableHardState().term() == term);
@@ -817,10 +818,11 @@ public final class RaftCore {
     /** Returns this replica's role, term, indexes and other Raft state as text, for diagnostics. */
     public String describe() {
         return "role=" + role + " term=" + term + " votedFor=" + votedFor + " leader=" + leader + " handedHardState="
-                + handedHardState + " durableHardState=" + durability.durableHardState() + " log=" + log.firstIndex()
+                + lastEmittedHardState + " durableHardState=" + durability.durableHardState() + " log="
+                + log.firstIndex()
                 + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.firstCachedIndex()
                 + " durableIndex=" + durability.durableIndex() + " commitIndex=" + commitIndex + " handedApplyIndex="
-                + handedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
+                + lastEmittedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
                 + " electable=" + electable + " reached=" + electionBounds.highestLogEnd() + " lost="
                 + missing.corruptRanges()
                 + " diskSlow="
@@ -829,42 +831,43 @@ public final class RaftCore {
     }
 
     private boolean needsPersist() {
-        return log.hasUnsubmitted() || outbox.hasAfterDurable() || hardStateChanged();
+        return log.hasChangesToPersist() || outbox.hasMessagesAwaitingPersist() || hardStateChanged();
     }
 
-    private PersistRequest persist() {
+    private PersistRequest takePersistRequest() {
         Optional<HardState> changed = Optional.empty();
         if (hardStateChanged()) {
-            if (term < handedHardState.term()) {
-                throw new InvariantViolation("term " + term + " after term " + handedHardState.term());
+            if (term < lastEmittedHardState.term()) {
+                throw new InvariantViolation("term " + term + " after term " + lastEmittedHardState.term());
             }
-            if (term == handedHardState.term()
-                    && handedHardState.votedFor().isPresent()
-                    && !votedFor.equals(handedHardState.votedFor())) {
-                throw new InvariantViolation("vote for " + votedFor + " after " + handedHardState);
+            if (term == lastEmittedHardState.term()
+                    && lastEmittedHardState.votedFor().isPresent()
+                    && !votedFor.equals(lastEmittedHardState.votedFor())) {
+                throw new InvariantViolation("vote for " + votedFor + " after " + lastEmittedHardState);
             }
-            handedHardState = new HardState(term, votedFor, electionBounds.highestLogEnd());
-            changed = Optional.of(handedHardState);
+            lastEmittedHardState = new HardState(term, votedFor, electionBounds.highestLogEnd());
+            changed = Optional.of(lastEmittedHardState);
         }
         OptionalLong truncateFrom = log.takeTruncation();
-        List<LogEntry> entries = log.takeUnsubmitted();
-        long sequence = durability.recordWrite(handedHardState, log.lastIndex());
+        List<LogEntry> entries = log.takeEntriesToPersist();
+        long sequence = durability.recordWrite(lastEmittedHardState, log.lastIndex());
         long prevTerm = truncateFrom.isPresent() ? log.termAt(truncateFrom.getAsLong() - 1) : 0;
-        return new PersistRequest(sequence, term, changed, truncateFrom, prevTerm, entries, outbox.takeAfterDurable());
+        return new PersistRequest(
+                sequence, term, changed, truncateFrom, prevTerm, entries, outbox.takeMessagesAwaitingPersist());
     }
 
     private boolean hardStateChanged() {
-        return term != handedHardState.term()
-                || !votedFor.equals(handedHardState.votedFor())
-                || !electionBounds.highestLogEnd().equals(handedHardState.highestLogEnd());
+        return term != lastEmittedHardState.term()
+                || !votedFor.equals(lastEmittedHardState.votedFor())
+                || !electionBounds.highestLogEnd().equals(lastEmittedHardState.highestLogEnd());
     }
 
     /** Returns the index up to which entries may be applied. The state must never be ahead of the durable log (R41). */
-    private long applyIndex() {
+    private long highestApplicableIndex() {
         if (missing.needsSnapshot()) {
-            return handedApplyIndex;
+            return lastEmittedApplyIndex;
         }
-        return Math.max(handedApplyIndex, Math.min(commitIndex, durability.durableIndex()));
+        return Math.max(lastEmittedApplyIndex, Math.min(commitIndex, durability.durableIndex()));
     }
 
     private boolean roleChanged() {
@@ -881,7 +884,7 @@ public final class RaftCore {
         return memberships.current();
     }
 
-    private List<ReadReady> takeReadsReady() {
+    private List<ReadReady> takeReadyReads() {
         if (readsReady.isEmpty()) {
             return List.of();
         }
@@ -890,7 +893,7 @@ public final class RaftCore {
         return taken;
     }
 
-    private List<Long> takeReadsFailed() {
+    private List<Long> takeFailedReads() {
         if (failedReads.isEmpty()) {
             return List.of();
         }
@@ -961,7 +964,7 @@ public final class RaftCore {
             resetElectionTimer();
             return;
         }
-        pendingRoleReasons.add(usesFastElectionRetry() ? leaderLossReason : RoleChangeReason.ELECTION_TIMEOUT);
+        pendingRoleChangeReasons.add(usesFastElectionRetry() ? leaderLossReason : RoleChangeReason.ELECTION_TIMEOUT);
         // A pre-vote changes no state, so a replica that cannot win does not raise its term (Raft dissertation, 9.6).
         role = RaftRole.PRE_CANDIDATE;
         startVoteTally();
@@ -1010,7 +1013,7 @@ public final class RaftCore {
             return;
         }
         for (PeerProgress peer : replicator.peers()) {
-            if (peer.voter && votes.waitsFor(peer.id)) {
+            if (peer.voter && votes.awaitsResponseFrom(peer.id)) {
                 outbox.now(peer.id, voteRequest.get());
             }
         }
@@ -1031,9 +1034,9 @@ public final class RaftCore {
     }
 
     private boolean mayCampaign() {
-        boolean hasLog = electable || (!missing.isIntact() && missing.firstLostAfter(0) > commitIndex);
+        boolean hasLog = electable || (!missing.isIntact() && missing.firstLostIndexAfter(0) > commitIndex);
         boolean fit = hasLog && !disk.isSlow() && !missing.installingSnapshot() && !missing.needsSnapshot();
-        return participates && fit && (voter || isVoterUntilCommitted());
+        return participatesInGroup && fit && (voter || wasVoterBeforePendingChange());
     }
 
     /**
@@ -1041,7 +1044,7 @@ public final class RaftCore {
      * Committed entries never conflict. Neither does the last trimmed entry if its term is unknown, because it is
      * committed too (R21).
      */
-    private boolean conflicts(long prev, long prevTerm) {
+    private boolean hasTermConflictAt(long prev, long prevTerm) {
         return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownPrevTerm(prev);
     }
 
@@ -1068,8 +1071,8 @@ public final class RaftCore {
     private void voteForSelf() {
         if (electionBounds.hasLostNothing(commitIndex)) {
             votes.grant(config.self());
-        } else if (electionBounds.hasPossiblyTornAfter(electionBounds.logEndForCampaign(commitIndex), commitIndex)) {
-            votes.lostMore(config.self());
+        } else if (electionBounds.mayHaveTornEntriesAfter(electionBounds.logEndForCampaign(commitIndex), commitIndex)) {
+            votes.recordVoterWithLostEntries(config.self());
         }
     }
 
@@ -1095,7 +1098,7 @@ public final class RaftCore {
      * becomes the leader.
      */
     private void discardLostEntries() {
-        long lost = missing.firstLostAfter(commitIndex);
+        long lost = missing.firstLostIndexAfter(commitIndex);
         if (lost == 0) {
             return;
         }
@@ -1108,7 +1111,7 @@ public final class RaftCore {
 
     private void truncateFrom(long index, long membershipsFrom) {
         log.truncateFrom(index);
-        verifiedIndex = Math.min(verifiedIndex, index - 1);
+        lastIndexMatchingLeader = Math.min(lastIndexMatchingLeader, index - 1);
         durability.onTruncated(index);
         electable |= missing.truncateFrom(index);
         if (memberships.truncateFrom(membershipsFrom)) {
@@ -1127,7 +1130,7 @@ public final class RaftCore {
      * <p>This also works after a restart that lost the commit index, because the previous membership was committed
      * before the change was appended (R50).
      */
-    private boolean isVoterUntilCommitted() {
+    private boolean wasVoterBeforePendingChange() {
         Optional<IndexedMembership> before = memberships.at(memberships.currentIndex() - 1);
         return before.isPresent()
                 && memberships.currentIndex() > commitIndex
@@ -1140,25 +1143,25 @@ public final class RaftCore {
 
     private void onVoteRequest(ReplicaId from, VoteRequest m) {
         if (m.term() < term || (m.preVote() && m.term() == term)) {
-            reject(from, m, VoteRejection.STALE_TERM);
+            rejectVote(from, m, VoteRejection.STALE_TERM);
         } else if (wasRemoved(from)) {
-            reject(from, m, VoteRejection.UNKNOWN_MEMBER);
-        } else if (!m.transfer() && leaderIsAlive(m)) {
+            rejectVote(from, m, VoteRejection.UNKNOWN_MEMBER);
+        } else if (!m.leadershipTransfer() && leaderIsAlive(m)) {
             // Reject without adopting the candidate's term, so that a partitioned replica cannot depose a leader that
             // the others can still reach (R12).
-            reject(from, m, VoteRejection.LEADER_ALIVE);
+            rejectVote(from, m, VoteRejection.LEADER_ALIVE);
         } else if (m.preVote()) {
             if (candidateLogIsBehind(m)) {
-                reject(from, m, logBehindRejection(m));
-                campaignInsteadOf(m);
+                rejectVote(from, m, logBehindRejection(m));
+                campaignInsteadOfCandidate(m);
             } else if (m.backfilling() && isBetterLeaderThan(m)) {
-                reject(from, m, VoteRejection.CANDIDATE_HOLLOW);
+                rejectVote(from, m, VoteRejection.CANDIDATE_HOLLOW);
                 if (role == RaftRole.FOLLOWER) {
                     campaign();
                 }
             } else {
                 outbox.now(from, new VoteResponse(m.term(), true, true, VoteRejection.NONE));
-                waitForFastCandidate(from, m);
+                deferCampaignAfterPreVote(from, m);
             }
         } else {
             onRealVoteRequest(from, m);
@@ -1184,14 +1187,14 @@ public final class RaftCore {
         // The same candidate gets the vote again if it retries (R6).
         boolean free = votedFor.isEmpty() || votedFor.get().equals(from);
         if (!free) {
-            reject(from, m, VoteRejection.ALREADY_VOTED);
+            rejectVote(from, m, VoteRejection.ALREADY_VOTED);
         } else if (candidateLogIsBehind(m)
-                && !(m.discardsLostEntries() && electionBounds.hasPossiblyTornAfter(m.logEnd(), commitIndex))) {
-            reject(from, m, logBehindRejection(m));
+                && !(m.discardsLostEntries() && electionBounds.mayHaveTornEntriesAfter(m.logEnd(), commitIndex))) {
+            rejectVote(from, m, logBehindRejection(m));
         } else {
             votedFor = Optional.of(from);
             resetElectionTimer();
-            whenTermIsDurable(from, new VoteResponse(term, true, false, VoteRejection.NONE));
+            sendWhenTermIsDurable(from, new VoteResponse(term, true, false, VoteRejection.NONE));
         }
     }
 
@@ -1206,8 +1209,8 @@ public final class RaftCore {
                 && current.get().membership().isRetired(candidate);
     }
 
-    private void reject(ReplicaId to, VoteRequest m, VoteRejection rejection) {
-        whenTermIsDurable(to, new VoteResponse(term, false, m.preVote(), rejection));
+    private void rejectVote(ReplicaId to, VoteRequest m, VoteRejection rejection) {
+        sendWhenTermIsDurable(to, new VoteResponse(term, false, m.preVote(), rejection));
     }
 
     /** Returns whether the candidate's log is less up to date than this replica's (Raft paper, section 5.4.1). */
@@ -1216,7 +1219,7 @@ public final class RaftCore {
     }
 
     private VoteRejection logBehindRejection(VoteRequest m) {
-        return electionBounds.hasPossiblyTornAfter(m.logEnd(), commitIndex)
+        return electionBounds.mayHaveTornEntriesAfter(m.logEnd(), commitIndex)
                 ? VoteRejection.LOST_MORE
                 : VoteRejection.LOG_BEHIND;
     }
@@ -1233,7 +1236,7 @@ public final class RaftCore {
         long spanNanos = m.leaderLost()
                 ? config.electionMinNanos() / 2
                 : timeouts.scaleTimeout(config.electionMinNanos(), nowNanos);
-        return leader.isPresent() && nowNanos - leaderHeardNanos < spanNanos;
+        return leader.isPresent() && nowNanos - lastLeaderContactNanos < spanNanos;
     }
 
     private void onVoteResponse(ReplicaId from, VoteResponse m) {
@@ -1248,7 +1251,7 @@ public final class RaftCore {
             if (m.term() > term) {
                 becomeFollower(m.term(), Optional.empty());
             } else if (m.rejection() == VoteRejection.LOST_MORE) {
-                onLostEntriesRejection(from, m);
+                onVoteRejectedForLostEntries(from, m);
             }
             return;
         }
@@ -1267,14 +1270,14 @@ public final class RaftCore {
      * Counts a LOST_MORE vote rejection, which means that the voter's log was longer but its additional entries are
      * corrupt. The response carries the voter's own term, which is at most this candidate's term.
      */
-    private void onLostEntriesRejection(ReplicaId from, VoteResponse m) {
+    private void onVoteRejectedForLostEntries(ReplicaId from, VoteResponse m) {
         if (m.preVote() && role == RaftRole.PRE_CANDIDATE) {
-            votes.lostMore(from);
+            votes.recordVoterWithLostEntries(from);
             if (votes.noVoterHasMoreEntries()) {
                 startElection(false);
             }
         } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
-            votes.lostMore(from);
+            votes.recordVoterWithLostEntries(from);
             becomeLeaderIfElected();
         }
     }
@@ -1297,7 +1300,7 @@ public final class RaftCore {
         log.append(LogEntry.of(termFirstIndex, term, EntryType.NOOP, ByteBuffer.allocate(0)));
         heartbeatDue = true;
         heartbeatDueNanos = nowNanos + config.heartbeatNanos();
-        betterLeaderDueNanos = nowNanos + 2 * config.electionMaxNanos();
+        nextPreferredLeaderCheckNanos = nowNanos + 2 * config.electionMaxNanos();
     }
 
     // ------------------------------------------------------------------- fast election after a known leader failure
@@ -1311,7 +1314,7 @@ public final class RaftCore {
         leaderLossReason = reason;
         leader = Optional.empty();
         leaderLost = true;
-        fastRetryEndNanos = nowNanos + config.electionMinNanos();
+        fastElectionRetryEndNanos = nowNanos + config.electionMinNanos();
         int rank = 0;
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && (disk.isFull() || campaignsBefore(peer)) && !peer.id.equals(lost)) {
@@ -1335,14 +1338,14 @@ public final class RaftCore {
      * grant it shortly.
      */
     private boolean usesFastElectionRetry() {
-        return leaderLost && fastRetryEndNanos - nowNanos > 0;
+        return leaderLost && fastElectionRetryEndNanos - nowNanos > 0;
     }
 
     /**
      * Starts this replica's own campaign immediately if the candidate that requests its vote has a less up-to-date log.
      * This applies only just after the leader is known to have died or resigned.
      */
-    private void campaignInsteadOf(VoteRequest m) {
+    private void campaignInsteadOfCandidate(VoteRequest m) {
         if (m.leaderLost() && usesFastElectionRetry() && role == RaftRole.FOLLOWER) {
             campaign();
         }
@@ -1355,7 +1358,7 @@ public final class RaftCore {
      * <p>This applies only just after the leader has died or resigned. At other times, a candidate that cannot win
      * could keep delaying one that can (R10).
      */
-    private void waitForFastCandidate(ReplicaId candidate, VoteRequest m) {
+    private void deferCampaignAfterPreVote(ReplicaId candidate, VoteRequest m) {
         if (!usesFastElectionRetry()) {
             return;
         }
@@ -1388,7 +1391,7 @@ public final class RaftCore {
                 && isLeader(from)
                 && mayCampaign()
                 && electionBounds.hasLostNothing(commitIndex)) {
-            pendingRoleReasons.add(RoleChangeReason.TRANSFER_TARGET);
+            pendingRoleChangeReasons.add(RoleChangeReason.TRANSFER_TARGET);
             startElection(true);
         }
     }
@@ -1404,18 +1407,21 @@ public final class RaftCore {
         if (missing.installingSnapshot()) {
             return;
         }
-        LostTermGap gap = electionBounds.lostTermGap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
-        if (m.prevIndex() > log.lastIndex() || gap.prevTermUnknown() || conflicts(m.prevIndex(), m.prevTerm())) {
-            reject(from, m, gap);
+        LostTermGap gap =
+                electionBounds.checkAppendAgainstLostTerms(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
+        if (m.prevIndex() > log.lastIndex()
+                || gap.prevTermUnknown()
+                || hasTermConflictAt(m.prevIndex(), m.prevTerm())) {
+            rejectVote(from, m, gap);
             return;
         }
         requireCommittedMatch(from, m.prevIndex(), m.prevTerm());
         electionBounds.updateResendTarget(m, term);
-        appendMissing(from, m, gap.isReplaced());
+        appendMissingEntries(from, m, gap.overwrittenByLeader());
         long verified = m.prevIndex() + m.entries().size();
-        acknowledge(from, m, verified);
-        verifiedIndex = Math.max(verifiedIndex, verified);
-        commitVerified(m.commitIndex());
+        acknowledgeAppend(from, m, verified);
+        lastIndexMatchingLeader = Math.max(lastIndexMatchingLeader, verified);
+        commitEntriesMatchingLeader(m.commitIndex());
     }
 
     /**
@@ -1423,31 +1429,31 @@ public final class RaftCore {
      * as the ID of the replication stream, which matches no open stream.
      */
     private void rejectOldLeader(ReplicaId from, AppendRequest m) {
-        whenTermIsDurable(
+        sendWhenTermIsDurable(
                 from, new AppendResponse(term, 0, true, m.prevIndex(), 0, 0, lastApplied, disk.isSlowOrFull()));
     }
 
     /** Rejects an append that does not match this log, with a hint of the index at which the leader should retry. */
-    private void reject(ReplicaId from, AppendRequest m, LostTermGap gap) {
+    private void rejectVote(ReplicaId from, AppendRequest m, LostTermGap gap) {
         long prev = m.prevIndex();
         // Search backward for the last index at which both logs may match. The result need not be lower than the commit
         // index, because committed entries always match.
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
         hint = Math.max(gap.retryIndex(hint), Math.min(commitIndex, prev - 1));
         long hintTerm = log.isUnknownPrevTerm(hint) ? m.term() : log.termAt(hint);
-        electionBounds.recordRejection(m.session(), prev);
+        electionBounds.recordAppendRejection(m.session(), prev);
         AppendResponse rejection =
                 new AppendResponse(term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.isSlowOrFull());
-        if (m.prevAcknowledged()) {
+        if (m.prevEntryAcknowledged()) {
             recordLostEntry(from, new LogEnd(m.prevTerm(), prev));
             outbox.afterDurable(from, rejection);
         } else {
-            whenTermIsDurable(from, rejection);
+            sendWhenTermIsDurable(from, rejection);
         }
     }
 
     /** Acknowledges the matching part of the log to the leader, once that part is durable. */
-    private void acknowledge(ReplicaId from, AppendRequest m, long verified) {
+    private void acknowledgeAppend(ReplicaId from, AppendRequest m, long verified) {
         // Also acknowledge all committed entries, which always match the leader's log. After this replica has installed
         // a snapshot, this saves the leader from searching for the matching index entry by entry.
         long same = Math.max(verified, Math.min(commitIndex, durability.durableIndex()));
@@ -1455,7 +1461,7 @@ public final class RaftCore {
         AppendResponse response =
                 new AppendResponse(term, m.session(), false, claimed, 0, 0, lastApplied, disk.isSlowOrFull());
         if (durability.durableIndex() >= claimed) {
-            whenTermIsDurable(from, response);
+            sendWhenTermIsDurable(from, response);
         } else {
             outbox.afterDurable(from, response);
         }
@@ -1480,7 +1486,7 @@ public final class RaftCore {
      * <p>This replica may have acknowledged those corrupt entries. So it first records where its log ended, and votes
      * as if it still had them until they are replaced.
      */
-    private void appendMissing(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
+    private void appendMissingEntries(ReplicaId from, AppendRequest m, boolean replacesUnknown) {
         long prev = m.prevIndex();
         List<LogEntry> entries = m.entries();
         int count = entries.size();
@@ -1543,16 +1549,16 @@ public final class RaftCore {
 
     private void onSnapshotOffer(ReplicaId from, SnapshotOffer m) {
         if (m.term() < term) {
-            whenTermIsDurable(
+            sendWhenTermIsDurable(
                     from,
                     new HeartbeatResponse(
-                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFromIndex()));
+                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.logCompleteFromIndex()));
             return;
         }
         onLeaderMessage(from, m.term());
         long prev = m.prevIndex();
         boolean needed = prev > log.lastIndex()
-                || conflicts(prev, m.prevTerm())
+                || hasTermConflictAt(prev, m.prevTerm())
                 || (prev > commitIndex && missing.isTermUnknown(prev));
         if (needed && !missing.installingSnapshot()) {
             snapshotSource = Optional.of(from);
@@ -1561,15 +1567,15 @@ public final class RaftCore {
 
     private void onHeartbeat(ReplicaId from, Heartbeat m) {
         if (m.term() < term) {
-            whenTermIsDurable(
+            sendWhenTermIsDurable(
                     from,
                     new HeartbeatResponse(
-                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFromIndex()));
+                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.logCompleteFromIndex()));
             return;
         }
         onLeaderMessage(from, m.term());
-        divergence.onLeaderHash(from, m.hashWindowEnd(), m.windowHash());
-        commitVerified(m.commitIndex());
+        divergence.onLeaderHash(from, m.appliedHashEndIndex(), m.appliedEntriesHash());
+        commitEntriesMatchingLeader(m.commitIndex());
         if (missing.needsSnapshot() && !missing.installingSnapshot()) {
             snapshotSource = Optional.of(from);
         }
@@ -1582,18 +1588,18 @@ public final class RaftCore {
                         durability.durableIndex(),
                         lastApplied,
                         disk.isSlowOrFull(),
-                        missing.completeFromIndex()));
+                        missing.logCompleteFromIndex()));
     }
 
     /**
      * Advances the commit index toward the leader's, but only over entries that the leader's appends have shown to
      * match its log. Later local entries may come from another leader, so they must not be committed (R18).
      */
-    private void commitVerified(long leaderCommitIndex) {
+    private void commitEntriesMatchingLeader(long leaderCommitIndex) {
         // The commit index must not change during a snapshot installation, because the decision to install the snapshot
         // was based on it.
         if (!missing.installingSnapshot()) {
-            commitTo(Math.min(leaderCommitIndex, verifiedIndex));
+            commitTo(Math.min(leaderCommitIndex, lastIndexMatchingLeader));
         }
     }
 
@@ -1605,11 +1611,11 @@ public final class RaftCore {
             becomeFollower(leaderTerm, Optional.of(from));
         }
         leaderLost = false;
-        if (leaderHeardTerm == term) {
-            timeouts.recordGap(nowNanos - leaderHeardNanos, nowNanos);
+        if (lastLeaderContactTerm == term) {
+            timeouts.recordMessageGap(nowNanos - lastLeaderContactNanos, nowNanos);
         }
-        leaderHeardTerm = term;
-        leaderHeardNanos = nowNanos;
+        lastLeaderContactTerm = term;
+        lastLeaderContactNanos = nowNanos;
         missing.onLeaderContact();
         resetElectionTimer();
     }
@@ -1640,7 +1646,7 @@ public final class RaftCore {
         if (!replicator.isQuorumActive(nowNanos, timeouts.scaleTimeout(config.electionMaxNanos(), nowNanos))) {
             // Step down, because no majority has responded for an election timeout (CheckQuorum). The others may have
             // elected another leader, and proposals to this one cannot commit.
-            pendingRoleReasons.add(RoleChangeReason.NO_QUORUM);
+            pendingRoleChangeReasons.add(RoleChangeReason.NO_QUORUM);
             stepDown();
             return;
         }
@@ -1666,13 +1672,15 @@ public final class RaftCore {
      * transfer.
      */
     private void maybeTransferLeadership() {
-        if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || memberships.currentIndex() > commitIndex) {
+        if (nowNanos - nextPreferredLeaderCheckNanos < 0
+                || transfer.isPresent()
+                || memberships.currentIndex() > commitIndex) {
             return;
         }
-        betterLeaderDueNanos = nowNanos + config.electionMaxNanos();
+        nextPreferredLeaderCheckNanos = nowNanos + config.electionMaxNanos();
         Optional<PeerProgress> best = transferTargets.bestTarget(commitIndex, nowNanos);
         if (best.filter(this::isBetterLeader).isPresent()) {
-            betterLeaderDueNanos = nowNanos + 20 * config.electionMaxNanos();
+            nextPreferredLeaderCheckNanos = nowNanos + 20 * config.electionMaxNanos();
             beginTransfer(
                     best.get().id,
                     best.get().priority > priority ? RoleChangeReason.LOWER_PRIORITY : RoleChangeReason.INELIGIBLE);
@@ -1710,7 +1718,7 @@ public final class RaftCore {
      */
     private void stepDownAfterRemoval() {
         transferTargets.bestTarget(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
-        pendingRoleReasons.add(RoleChangeReason.REMOVED);
+        pendingRoleChangeReasons.add(RoleChangeReason.REMOVED);
         stepDown();
     }
 
@@ -1724,7 +1732,7 @@ public final class RaftCore {
 
     private void advanceCommit() {
         long claimed = missing.ackableIndex(durability.durableIndex(), commitIndex);
-        long copied = replicator.majorityMatch(claimed);
+        long copied = replicator.majorityMatchIndex(claimed);
         // Only entries of the current term commit by counting replicas; older entries commit with them (R14, figure 8).
         if (role == RaftRole.LEADER && copied >= termFirstIndex) {
             commitTo(copied);
@@ -1747,7 +1755,8 @@ public final class RaftCore {
     /** Becomes a follower in the given term, which is the current term or a higher one. */
     private void becomeFollower(long newTerm, Optional<ReplicaId> newLeader) {
         if (role == RaftRole.LEADER) {
-            pendingRoleReasons.add(transfer.map(LeadershipTransfer::reason).orElse(RoleChangeReason.HIGHER_TERM));
+            pendingRoleChangeReasons.add(
+                    transfer.map(LeadershipTransfer::reason).orElse(RoleChangeReason.HIGHER_TERM));
         }
         if (newTerm > term) {
             advanceTerm(newTerm);
@@ -1781,8 +1790,8 @@ public final class RaftCore {
         }
         term = newTerm;
         votedFor = Optional.empty();
-        verifiedIndex = 0;
-        outbox.dropAfterDurable();
+        lastIndexMatchingLeader = 0;
+        outbox.dropMessagesAwaitingPersist();
     }
 
     private boolean isLeader(ReplicaId replica) {
@@ -1795,7 +1804,7 @@ public final class RaftCore {
     }
 
     /** Sends the message as soon as the term and vote are durable (R1; docs/internals/raft-rules.md, section 7). */
-    private void whenTermIsDurable(ReplicaId to, RaftMessage message) {
+    private void sendWhenTermIsDurable(ReplicaId to, RaftMessage message) {
         if (termIsDurable()) {
             outbox.now(to, message);
         } else {
@@ -1804,7 +1813,7 @@ public final class RaftCore {
     }
 
     private void evictOldEntries() {
-        log.evict(Math.min(commitIndex, durability.durableIndex()), config.tailBytesMax());
+        log.evict(Math.min(commitIndex, durability.durableIndex()), config.tailCacheBytesMax());
     }
 
     /**
@@ -1815,7 +1824,7 @@ public final class RaftCore {
         log.evict(Math.min(index, Math.min(commitIndex, durability.durableIndex())), 0);
     }
 
-    private void readClock(long now) {
+    private void updateCurrentTime(long now) {
         nowNanos = clock.advance(now);
     }
 

@@ -13,9 +13,9 @@ import java.util.UUID;
  *     from its leader
  * @param electionMaxNanos the maximum election timeout, exclusive
  * @param batchBytesMax the maximum size of an append request
- * @param windowBytes the maximum bytes in flight to one peer
+ * @param inflightBytesMax the maximum bytes in flight to one peer
  * @param uncommittedBytesMax the maximum total size of the uncommitted entries
- * @param tailBytesMax the maximum total size of the newest committed entries that are kept in memory for followers
+ * @param tailCacheBytesMax the maximum total size of the newest committed entries that are kept in memory for followers
  */
 public record RaftCoreConfig(
         ReplicaId self,
@@ -24,6 +24,6 @@ public record RaftCoreConfig(
         long electionMinNanos,
         long electionMaxNanos,
         int batchBytesMax,
-        int windowBytes,
+        int inflightBytesMax,
         long uncommittedBytesMax,
-        long tailBytesMax) {}
+        long tailCacheBytesMax) {}

@@ -26,7 +26,7 @@ final class RaftLogView {
 
     // The first index of each term, in ascending order; a parallel array holds the terms. An entry belongs to the last
     // term that starts at or before its index.
-    private long[] termStarts = new long[8];
+    private long[] termStartIndexes = new long[8];
     private long[] termValues = new long[8];
     private int termCount;
 
@@ -40,12 +40,12 @@ final class RaftLogView {
     // 'cumulative' holds a running total of the entry sizes, so that the size of a range is one subtraction.
     private LogEntry[] ring;
     private long[] cumulativeBytes;
-    private int mask;
+    private int ringIndexMask;
     private long firstCachedIndex;
-    private long cumulativeBeforeTail;
+    private long cumulativeBytesBeforeCache;
     private long lastCumulativeBytes;
 
-    private long submittedIndex;
+    private long lastIndexSentToWriter;
     private OptionalLong truncateFrom = OptionalLong.empty();
 
     RaftLogView(long firstIndex, long lastIndex, List<TermStart> terms) {
@@ -55,10 +55,10 @@ final class RaftLogView {
         this.firstIndex = firstIndex;
         this.lastIndex = lastIndex;
         this.firstCachedIndex = lastIndex + 1;
-        this.submittedIndex = lastIndex;
+        this.lastIndexSentToWriter = lastIndex;
         this.ring = new LogEntry[RING_SIZE_MIN];
         this.cumulativeBytes = new long[RING_SIZE_MIN];
-        this.mask = RING_SIZE_MIN - 1;
+        this.ringIndexMask = RING_SIZE_MIN - 1;
         pushTerm(0, 0);
         for (TermStart start : terms) {
             if (start.firstIndex() <= lastIndex) {
@@ -115,7 +115,7 @@ final class RaftLogView {
                     "term of index " + index + " requested from log [" + firstIndex + ", " + lastIndex + "]");
         }
         int i = termCount - 1;
-        while (termStarts[i] > index) {
+        while (termStartIndexes[i] > index) {
             i--;
         }
         return termValues[i];
@@ -128,11 +128,11 @@ final class RaftLogView {
     long lastIndexWithTermAtMost(long index, long term) {
         long candidate = Math.min(index, lastIndex);
         for (int i = termCount - 1; i >= 0 && candidate >= firstIndex; i--) {
-            if (termStarts[i] <= candidate) {
+            if (termStartIndexes[i] <= candidate) {
                 if (termValues[i] <= term) {
                     return candidate;
                 }
-                candidate = termStarts[i] - 1;
+                candidate = termStartIndexes[i] - 1;
             }
         }
         return Math.max(candidate, firstIndex - 1);
@@ -144,9 +144,9 @@ final class RaftLogView {
             throw new InvariantViolation("append of " + entry + " after index " + lastIndex + " of term " + lastTerm());
         }
         if (index - firstCachedIndex >= ring.length) {
-            grow();
+            growRing();
         }
-        int slot = (int) index & mask;
+        int slot = (int) index & ringIndexMask;
         ring[slot] = entry;
         lastCumulativeBytes += entry.frameBytes();
         cumulativeBytes[slot] = lastCumulativeBytes;
@@ -170,11 +170,11 @@ final class RaftLogView {
             firstCachedIndex = index;
         }
         lastCumulativeBytes = cumulativeBytesAt(lastIndex);
-        while (termStarts[termCount - 1] > lastIndex) {
+        while (termStartIndexes[termCount - 1] > lastIndex) {
             termCount--;
         }
-        if (submittedIndex >= index) {
-            submittedIndex = index - 1;
+        if (lastIndexSentToWriter >= index) {
+            lastIndexSentToWriter = index - 1;
             if (truncateFrom.isEmpty() || truncateFrom.getAsLong() > index) {
                 truncateFrom = OptionalLong.of(index);
             }
@@ -187,7 +187,7 @@ final class RaftLogView {
             throw new InvariantViolation(
                     "entry " + index + " requested from tail [" + firstCachedIndex + ", " + lastIndex + "]");
         }
-        return ring[(int) index & mask];
+        return ring[(int) index & ringIndexMask];
     }
 
     /** Returns the total encoded size of the in-memory entries after the given index. */
@@ -205,7 +205,7 @@ final class RaftLogView {
         if (lastCumulativeBytes <= limit) {
             to = lastIndex;
         } else {
-            while (to < lastIndex && cumulativeBytes[(int) (to + 1) & mask] <= limit) {
+            while (to < lastIndex && cumulativeBytes[(int) (to + 1) & ringIndexMask] <= limit) {
                 to++;
             }
         }
@@ -216,7 +216,7 @@ final class RaftLogView {
     void evict(long upTo, long tailBytesMax) {
         while (firstCachedIndex <= upTo
                 && firstCachedIndex <= lastIndex
-                && lastCumulativeBytes - cumulativeBeforeTail > tailBytesMax) {
+                && lastCumulativeBytes - cumulativeBytesBeforeCache > tailBytesMax) {
             dropOldest();
         }
     }
@@ -235,10 +235,10 @@ final class RaftLogView {
             dropOldest();
         }
         int drop = 0;
-        while (drop + 1 < termCount && termStarts[drop + 1] <= firstIndex - 1) {
+        while (drop + 1 < termCount && termStartIndexes[drop + 1] <= firstIndex - 1) {
             drop++;
         }
-        System.arraycopy(termStarts, drop, termStarts, 0, termCount - drop);
+        System.arraycopy(termStartIndexes, drop, termStartIndexes, 0, termCount - drop);
         System.arraycopy(termValues, drop, termValues, 0, termCount - drop);
         termCount -= drop;
     }
@@ -248,14 +248,14 @@ final class RaftLogView {
         for (long i = firstCachedIndex; i <= lastIndex; i++) {
             clearSlot(i);
         }
-        cumulativeBeforeTail = lastCumulativeBytes;
+        cumulativeBytesBeforeCache = lastCumulativeBytes;
         firstIndex = index + 1;
         prevTermKnown = true;
         lastIndex = index;
         firstCachedIndex = index + 1;
-        submittedIndex = index;
+        lastIndexSentToWriter = index;
         truncateFrom = OptionalLong.empty();
-        termStarts[0] = index;
+        termStartIndexes[0] = index;
         termValues[0] = term;
         termCount = 1;
     }
@@ -269,11 +269,11 @@ final class RaftLogView {
         if (newFirstIndex >= firstIndex) {
             return;
         }
-        long[] starts = termStarts;
+        long[] starts = termStartIndexes;
         long[] values = termValues;
         int count = termCount;
         long oldFirst = firstIndex;
-        termStarts = new long[count + older.size() + 1];
+        termStartIndexes = new long[count + older.size() + 1];
         termValues = new long[count + older.size() + 1];
         termCount = 0;
         for (TermStart start : older) {
@@ -303,11 +303,11 @@ final class RaftLogView {
             return;
         }
         prevTermKnown |= containsPrevTerm(terms);
-        long[] starts = termStarts;
+        long[] starts = termStartIndexes;
         long[] values = termValues;
         int count = termCount;
         long nextTerm = upTo < lastIndex ? termAt(upTo + 1) : 0;
-        termStarts = new long[count + terms.size() + 1];
+        termStartIndexes = new long[count + terms.size() + 1];
         termValues = new long[count + terms.size() + 1];
         termCount = 0;
         // The log on disk may already have been trimmed further than this in-memory view. The terms read from the disk
@@ -345,16 +345,16 @@ final class RaftLogView {
         }
         lastIndex = 1;
         firstCachedIndex = 2;
-        submittedIndex = 1;
+        lastIndexSentToWriter = 1;
     }
 
-    boolean hasUnsubmitted() {
-        return submittedIndex < lastIndex || truncateFrom.isPresent();
+    boolean hasChangesToPersist() {
+        return lastIndexSentToWriter < lastIndex || truncateFrom.isPresent();
     }
 
     /**
      * Returns and clears the index from which the log on disk still has to be truncated, if any. The truncation must
-     * happen before the entries from {@link #takeUnsubmitted} are written.
+     * happen before the entries from {@link #takeEntriesToPersist} are written.
      */
     OptionalLong takeTruncation() {
         OptionalLong taken = truncateFrom;
@@ -362,19 +362,19 @@ final class RaftLogView {
         return taken;
     }
 
-    List<LogEntry> takeUnsubmitted() {
-        if (submittedIndex == lastIndex) {
+    List<LogEntry> takeEntriesToPersist() {
+        if (lastIndexSentToWriter == lastIndex) {
             return List.of();
         }
-        List<LogEntry> taken = copy(submittedIndex + 1, lastIndex);
-        submittedIndex = lastIndex;
+        List<LogEntry> taken = copy(lastIndexSentToWriter + 1, lastIndex);
+        lastIndexSentToWriter = lastIndex;
         return taken;
     }
 
     private List<LogEntry> copy(long from, long to) {
         int count = (int) (to - from + 1);
         LogEntry[] entries = new LogEntry[count];
-        int start = (int) from & mask;
+        int start = (int) from & ringIndexMask;
         int untilWrap = Math.min(count, ring.length - start);
         System.arraycopy(ring, start, entries, 0, untilWrap);
         System.arraycopy(ring, 0, entries, untilWrap, count - untilWrap);
@@ -382,46 +382,46 @@ final class RaftLogView {
     }
 
     private long cumulativeBytesAt(long index) {
-        return index < firstCachedIndex ? cumulativeBeforeTail : cumulativeBytes[(int) index & mask];
+        return index < firstCachedIndex ? cumulativeBytesBeforeCache : cumulativeBytes[(int) index & ringIndexMask];
     }
 
     private void dropOldest() {
-        cumulativeBeforeTail = cumulativeBytes[(int) firstCachedIndex & mask];
+        cumulativeBytesBeforeCache = cumulativeBytes[(int) firstCachedIndex & ringIndexMask];
         clearSlot(firstCachedIndex);
         firstCachedIndex++;
     }
 
     @SuppressWarnings("NullAway") // Slots outside firstCachedIndex..lastIndex are never read.
     private void clearSlot(long index) {
-        ring[(int) index & mask] = null;
+        ring[(int) index & ringIndexMask] = null;
     }
 
     private void pushTerm(long start, long term) {
-        if (termCount > 0 && (start < termStarts[termCount - 1] || term < termValues[termCount - 1])) {
+        if (termCount > 0 && (start < termStartIndexes[termCount - 1] || term < termValues[termCount - 1])) {
             throw new InvariantViolation("term " + term + " from index " + start + " after term "
-                    + termValues[termCount - 1] + " from " + termStarts[termCount - 1]);
+                    + termValues[termCount - 1] + " from " + termStartIndexes[termCount - 1]);
         }
         if (termCount > 0 && term == termValues[termCount - 1]) {
             return;
         }
-        if (termCount == termStarts.length) {
-            termStarts = Arrays.copyOf(termStarts, termCount * 2);
+        if (termCount == termStartIndexes.length) {
+            termStartIndexes = Arrays.copyOf(termStartIndexes, termCount * 2);
             termValues = Arrays.copyOf(termValues, termCount * 2);
         }
-        termStarts[termCount] = start;
+        termStartIndexes[termCount] = start;
         termValues[termCount++] = term;
     }
 
-    private void grow() {
+    private void growRing() {
         LogEntry[] biggerRing = new LogEntry[ring.length * 2];
         long[] biggerCumulative = new long[ring.length * 2];
         int biggerMask = biggerRing.length - 1;
         for (long i = firstCachedIndex; i <= lastIndex; i++) {
-            biggerRing[(int) i & biggerMask] = ring[(int) i & mask];
-            biggerCumulative[(int) i & biggerMask] = cumulativeBytes[(int) i & mask];
+            biggerRing[(int) i & biggerMask] = ring[(int) i & ringIndexMask];
+            biggerCumulative[(int) i & biggerMask] = cumulativeBytes[(int) i & ringIndexMask];
         }
         ring = biggerRing;
         cumulativeBytes = biggerCumulative;
-        mask = biggerMask;
+        ringIndexMask = biggerMask;
     }
 }

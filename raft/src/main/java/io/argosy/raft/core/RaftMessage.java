@@ -12,7 +12,7 @@ public sealed interface RaftMessage {
      * A RequestVote or PreVote request.
      *
      * @param term the candidate's term; for a pre-vote, the term in which it would campaign
-     * @param transfer whether this is a leadership transfer, in which case voters grant votes even if the leader is
+     * @param leadershipTransfer whether this is a leadership transfer, in which case voters grant votes even if the leader is
      *     alive (R13)
      * @param leaderLost whether the candidate knows that the leader's process has died
      * @param backfilling whether this is a pre-vote of a replica that is still fetching older log entries. An eligible
@@ -26,7 +26,7 @@ public sealed interface RaftMessage {
             long lastIndex,
             long lastTerm,
             boolean preVote,
-            boolean transfer,
+            boolean leadershipTransfer,
             boolean leaderLost,
             boolean backfilling,
             boolean discardsLostEntries)
@@ -73,9 +73,9 @@ public sealed interface RaftMessage {
     /**
      * An AppendEntries request.
      *
-     * @param session the number of the network stream that carries the request ({@link RaftCore#onPeerReset}). The
+     * @param session the number of the network stream that carries the request ({@link RaftCore#onPeerStreamOpened}). The
      *     response echoes it, so that the leader can ignore responses from earlier streams (R27)
-     * @param prevAcknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
+     * @param prevEntryAcknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
      *     leader
      */
     record AppendRequest(
@@ -85,7 +85,7 @@ public sealed interface RaftMessage {
             long commitIndex,
             long session,
             List<LogEntry> entries,
-            boolean prevAcknowledged)
+            boolean prevEntryAcknowledged)
             implements RaftMessage {}
 
     /**
@@ -115,11 +115,17 @@ public sealed interface RaftMessage {
      *     the leader's log (R18)
      * @param readRound the number of the leader's latest attempt to confirm its leadership for linearizable reads
      *     (ReadIndex); a response confirms that attempt and all earlier ones (R44)
-     * @param hashWindowEnd the last index of the newest block of 1,024 entries that the leader has applied and hashed
+     * @param appliedHashEndIndex the last index of the newest block of 1,024 entries that the leader has applied and hashed
      *     ({@link AppliedEntryHasher}), or 0
-     * @param windowHash the hash of that block, which the receiver compares with its own to detect divergence
+     * @param appliedEntriesHash the hash of that block, which the receiver compares with its own to detect divergence
      */
-    record Heartbeat(long term, long commitIndex, long readRound, long session, long hashWindowEnd, long windowHash)
+    record Heartbeat(
+            long term,
+            long commitIndex,
+            long readRound,
+            long session,
+            long appliedHashEndIndex,
+            long appliedEntriesHash)
             implements RaftMessage {
 
         /**
@@ -134,7 +140,7 @@ public sealed interface RaftMessage {
     /**
      * The response to a heartbeat.
      *
-     * @param completeFromIndex the index from which the sender's log has no trimmed or corrupt entries (D2)
+     * @param logCompleteFromIndex the index from which the sender's log has no trimmed or corrupt entries (D2)
      */
     record HeartbeatResponse(
             long term,
@@ -143,7 +149,7 @@ public sealed interface RaftMessage {
             long durableIndex,
             long appliedIndex,
             boolean diskSlow,
-            long completeFromIndex)
+            long logCompleteFromIndex)
             implements RaftMessage {}
 
     /** Tells the target of a leadership transfer to campaign immediately (Raft dissertation, 3.10). */

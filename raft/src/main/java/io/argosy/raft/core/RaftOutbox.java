@@ -12,11 +12,11 @@ import java.util.List;
  */
 final class RaftOutbox {
 
-    private ArrayList<OutboundMessage> now = new ArrayList<>();
-    private ArrayList<OutboundMessage> afterDurable = new ArrayList<>();
+    private ArrayList<OutboundMessage> immediateMessages = new ArrayList<>();
+    private ArrayList<OutboundMessage> messagesAwaitingPersist = new ArrayList<>();
 
     void now(ReplicaId to, RaftMessage message) {
-        now.add(new OutboundMessage(to, message));
+        immediateMessages.add(new OutboundMessage(to, message));
     }
 
     /**
@@ -24,15 +24,15 @@ final class RaftOutbox {
      * loop iteration are durable.
      */
     void afterDurable(ReplicaId to, RaftMessage message) {
-        if (message instanceof AppendResponse later && !afterDurable.isEmpty()) {
-            OutboundMessage last = afterDurable.get(afterDurable.size() - 1);
+        if (message instanceof AppendResponse later && !messagesAwaitingPersist.isEmpty()) {
+            OutboundMessage last = messagesAwaitingPersist.get(messagesAwaitingPersist.size() - 1);
             if (last.to().equals(to)
                     && last.message() instanceof AppendResponse earlier
                     && supersedes(later, earlier)) {
-                afterDurable.remove(afterDurable.size() - 1);
+                messagesAwaitingPersist.remove(messagesAwaitingPersist.size() - 1);
             }
         }
-        afterDurable.add(new OutboundMessage(to, message));
+        messagesAwaitingPersist.add(new OutboundMessage(to, message));
     }
 
     /**
@@ -48,33 +48,33 @@ final class RaftOutbox {
     }
 
     /** Drops the messages that wait for a disk write. Called on a term change, which makes them obsolete. */
-    void dropAfterDurable() {
-        afterDurable.clear();
+    void dropMessagesAwaitingPersist() {
+        messagesAwaitingPersist.clear();
     }
 
-    boolean hasImmediate() {
-        return !now.isEmpty();
+    boolean hasImmediateMessages() {
+        return !immediateMessages.isEmpty();
     }
 
-    boolean hasAfterDurable() {
-        return !afterDurable.isEmpty();
+    boolean hasMessagesAwaitingPersist() {
+        return !messagesAwaitingPersist.isEmpty();
     }
 
-    List<OutboundMessage> takeImmediate() {
-        if (now.isEmpty()) {
+    List<OutboundMessage> takeImmediateMessages() {
+        if (immediateMessages.isEmpty()) {
             return List.of();
         }
-        List<OutboundMessage> taken = now;
-        now = new ArrayList<>(taken.size());
+        List<OutboundMessage> taken = immediateMessages;
+        immediateMessages = new ArrayList<>(taken.size());
         return taken;
     }
 
-    List<OutboundMessage> takeAfterDurable() {
-        if (afterDurable.isEmpty()) {
+    List<OutboundMessage> takeMessagesAwaitingPersist() {
+        if (messagesAwaitingPersist.isEmpty()) {
             return List.of();
         }
-        List<OutboundMessage> taken = afterDurable;
-        afterDurable = new ArrayList<>(2);
+        List<OutboundMessage> taken = messagesAwaitingPersist;
+        messagesAwaitingPersist = new ArrayList<>(2);
         return taken;
     }
 }

@@ -19,7 +19,7 @@ final class ReadIndexQueue {
 
     private final ArrayDeque<HeartbeatRound> pendingRounds = new ArrayDeque<>();
     private long[] queuedContexts = new long[16];
-    private int waitingCount;
+    private int queuedReadCount;
     private long lastRound;
 
     /** Returns the number of the most recently started round of heartbeats that confirm leadership for reads. */
@@ -29,25 +29,25 @@ final class ReadIndexQueue {
 
     /** Queues a read. Returns false if the queue is full. */
     boolean add(long context) {
-        if (waitingCount == QUEUED_READS_MAX) {
+        if (queuedReadCount == QUEUED_READS_MAX) {
             return false;
         }
-        if (waitingCount == queuedContexts.length) {
-            queuedContexts = Arrays.copyOf(queuedContexts, waitingCount * 2);
+        if (queuedReadCount == queuedContexts.length) {
+            queuedContexts = Arrays.copyOf(queuedContexts, queuedReadCount * 2);
         }
-        queuedContexts[waitingCount++] = context;
+        queuedContexts[queuedReadCount++] = context;
         return true;
     }
 
     boolean canStartRound() {
-        return waitingCount > 0 && pendingRounds.size() < PENDING_ROUNDS_MAX;
+        return queuedReadCount > 0 && pendingRounds.size() < PENDING_ROUNDS_MAX;
     }
 
     /** Starts a heartbeat round for all queued reads. Once it is confirmed, they are served at the given index. */
     void startRound(long readIndex) {
         lastRound++;
-        pendingRounds.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(queuedContexts, waitingCount)));
-        waitingCount = 0;
+        pendingRounds.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(queuedContexts, queuedReadCount)));
+        queuedReadCount = 0;
     }
 
     /** Called when a majority has acknowledged the round. Its reads and those of earlier rounds become ready. */
@@ -72,10 +72,10 @@ final class ReadIndexQueue {
             }
         }
         pendingRounds.clear();
-        for (int i = 0; i < waitingCount; i++) {
+        for (int i = 0; i < queuedReadCount; i++) {
             failed.add(queuedContexts[i]);
         }
-        waitingCount = 0;
+        queuedReadCount = 0;
     }
 
     private static final class HeartbeatRound {

@@ -58,7 +58,7 @@ final class TransferTargetSelector {
                     Reason.DISK_SLOW,
                     name + " reports a slow or full disk or a wrong clock, or is drained: choose another replica");
         }
-        if (replicator.isBackfilling(peer) && !peer.hasReportedRange()) {
+        if (replicator.isBackfilling(peer) && !peer.hasReportedLogRange()) {
             return rejection(
                     Reason.NOT_HEARD_YET,
                     name + " has not reported the range of its log to this leader yet: try again");

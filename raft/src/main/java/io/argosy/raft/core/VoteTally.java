@@ -28,7 +28,7 @@ final class VoteTally {
         }
     }
 
-    void lostMore(ReplicaId voter) {
+    void recordVoterWithLostEntries(ReplicaId voter) {
         if (voters.contains(voter)) {
             votersWithLostEntries.add(voter);
         }
@@ -43,7 +43,7 @@ final class VoteTally {
     }
 
     /** Returns whether the voter has not responded yet. */
-    boolean waitsFor(ReplicaId voter) {
+    boolean awaitsResponseFrom(ReplicaId voter) {
         return voters.contains(voter) && !respondedVoters.contains(voter);
     }
 

@@ -39,8 +39,8 @@ final class BulkTransferWorker implements SteppedWorker {
     private final PeerTransport transport;
     private final LongSupplier nanoClock;
     private final WakeupSignal wake;
-    private final PeerLogServer logSource;
-    private final PeerSnapshotServer source;
+    private final PeerLogServer logServer;
+    private final PeerSnapshotServer snapshotServer;
     private final SnapshotFetcher fetch;
     private final MissingLogFetcher logFetch;
     private final DiskScrubber scrub;
@@ -57,7 +57,7 @@ final class BulkTransferWorker implements SteppedWorker {
             StateMachine stateMachine,
             PeerTransport transport,
             LongSupplier nanoClock,
-            PeerLogServer logSource,
+            PeerLogServer logServer,
             long bytesPerSecond,
             RaftConfig.ScrubConfig scrubbing,
             Consumer<SnapshotManifest> snapshotComplete,
@@ -67,8 +67,8 @@ final class BulkTransferWorker implements SteppedWorker {
         this.transport = transport;
         this.nanoClock = nanoClock;
         this.wake = wake;
-        this.logSource = logSource;
-        this.source = new PeerSnapshotServer(stateMachine, store);
+        this.logServer = logServer;
+        this.snapshotServer = new PeerSnapshotServer(stateMachine, store);
         TransportFetchClient calls = new TransportFetchClient();
         ByteRateLimiter rateLimiter = new ByteRateLimiter(bytesPerSecond);
         this.fetch = new SnapshotFetcher(store, calls, rateLimiter, snapshotComplete);
@@ -118,7 +118,7 @@ final class BulkTransferWorker implements SteppedWorker {
     }
 
     /** Schedules a check for missing or corrupt log entries. */
-    void checkLog() {
+    void scheduleLogRepairCheck() {
         enqueue(() -> logFetch.scheduleCheck(nanoClock.getAsLong()));
     }
 
@@ -135,8 +135,8 @@ final class BulkTransferWorker implements SteppedWorker {
      * Returns the highest log index that may be trimmed without disrupting a peer that is downloading a snapshot. Such
      * a peer needs the entries that follow the snapshot.
      */
-    long pinnedIndex() {
-        return source.pinnedIndex();
+    long indexPinnedBySnapshot() {
+        return snapshotServer.pinnedIndex();
     }
 
     Optional<CatchUpProgress> progress() {
@@ -165,15 +165,15 @@ final class BulkTransferWorker implements SteppedWorker {
     public long step() {
         try {
             if (stopped) {
-                source.releaseSnapshot();
+                snapshotServer.releaseSnapshot();
                 scrub.stop();
-                return ENDED;
+                return WORKER_STOPPED;
             }
             for (Task task = tasks.poll(); task != null && !stopped; task = tasks.poll()) {
                 task.run();
             }
             long now = nanoClock.getAsLong();
-            long nextNanos = Math.min(Math.min(fetch.step(now), logFetch.step(now)), source.step(now));
+            long nextNanos = Math.min(Math.min(fetch.step(now), logFetch.step(now)), snapshotServer.step(now));
             return Math.min(Math.min(IDLE_NANOS, nextNanos), scrub.step(now));
         } catch (DiskFullException e) {
             // Discard any partly downloaded snapshot or log segment to free its space. It is fetched again later (R35).
@@ -197,13 +197,13 @@ final class BulkTransferWorker implements SteppedWorker {
     private BulkTransferMessages.Response respond(ReplicaId from, BulkTransferMessages.Request request) {
         long now = nanoClock.getAsLong();
         if (request instanceof BulkTransferMessages.OpenSnapshot) {
-            return source.open(nanoClock);
+            return snapshotServer.open(nanoClock);
         }
         if (request instanceof BulkTransferMessages.ReadSnapshot read) {
-            return source.read(read, now);
+            return snapshotServer.read(read, now);
         }
         if (request instanceof BulkTransferMessages.ReadLog read) {
-            return logSource.read(read);
+            return logServer.read(read);
         }
         throw new AssertionError(from + " asked " + request);
     }

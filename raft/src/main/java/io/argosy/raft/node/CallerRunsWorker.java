@@ -19,7 +19,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
      * Work that arrives within this time after the worker last ran counts as a burst. A burst is handed to the worker's
      * own thread, so that it is processed in batches. Other work runs directly on the submitting thread.
      */
-    private static final long BURST_NANOS = 50_000;
+    private static final long BURST_DETECTION_WINDOW_NANOS = 50_000;
 
     private final WorkerThreadSignal signal;
     private final LongSupplier nanoClock;
@@ -33,7 +33,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
      */
     private volatile boolean hasMoreWork;
     /** When the worker last finished running. Accessed only by the thread that may currently run the worker. */
-    private long lastTurnNanos;
+    private long lastRunEndNanos;
     /** The time at which the worker's dedicated thread will wake up on its own, if no other thread wakes it earlier. */
     private volatile long wakeupNanos;
 
@@ -47,7 +47,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
         this.signal = signal;
         this.nanoClock = nanoClock;
         this.tickNanos = tickNanos;
-        this.lastTurnNanos = nanoClock.getAsLong() - BURST_NANOS;
+        this.lastRunEndNanos = nanoClock.getAsLong() - BURST_DETECTION_WINDOW_NANOS;
     }
 
     /** Must be called before the worker's dedicated thread starts. Work submitted earlier stays queued. */
@@ -62,7 +62,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
         if (shared == null || !signal.hasWaiter() || !running.compareAndSet(false, true)) {
             return;
         }
-        if (nanoClock.getAsLong() - lastTurnNanos < BURST_NANOS) {
+        if (nanoClock.getAsLong() - lastRunEndNanos < BURST_DETECTION_WINDOW_NANOS) {
             running.set(false);
             signal.signal();
             return;
@@ -77,7 +77,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
             signal.signal();
             return;
         }
-        boolean sleepsOn = waitNanos > 0 && lastTurnNanos + waitNanos + tickNanos - wakeupNanos >= 0;
+        boolean sleepsOn = waitNanos > 0 && lastRunEndNanos + waitNanos + tickNanos - wakeupNanos >= 0;
         running.set(false);
         if (!sleepsOn || hasWork()) {
             signal.signal();
@@ -100,7 +100,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
             return tickNanos;
         }
         long waitNanos = runStep(shared);
-        wakeupNanos = lastTurnNanos + waitNanos;
+        wakeupNanos = lastRunEndNanos + waitNanos;
         running.set(false);
         return waitNanos;
     }
@@ -108,7 +108,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     private long runStep(SteppedWorker shared) {
         long waitNanos = shared.step();
         hasMoreWork = waitNanos == 0;
-        lastTurnNanos = nanoClock.getAsLong();
+        lastRunEndNanos = nanoClock.getAsLong();
         return waitNanos > 0 ? Math.max(waitNanos, shared.idleNanos()) : waitNanos;
     }
 

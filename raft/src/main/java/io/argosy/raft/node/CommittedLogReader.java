@@ -49,8 +49,8 @@ final class CommittedLogReader implements LogReader {
     }
 
     @Override
-    public long indexAfterBytes(long bytes) {
-        return raftLog.indexAfterBytes(bytes);
+    public long trimIndexToFreeBytes(long bytes) {
+        return raftLog.trimIndexToFreeBytes(bytes);
     }
 
     @Override

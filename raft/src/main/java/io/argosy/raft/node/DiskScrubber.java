@@ -42,12 +42,12 @@ final class DiskScrubber {
     private final Runnable onCorruption;
     private final BiConsumer<RaftLogWriter.DiskAction, Runnable> writerExecutor;
 
-    private Phase phase = Phase.RESTING;
+    private Phase phase = Phase.IDLE;
     private long passStartNanos;
     private long startNanos;
     private ByteRateLimiter rateLimiter = new ByteRateLimiter(1);
     private Optional<LogVerifier> verifier = Optional.empty();
-    private String stateFile = "";
+    private String lastVerifiedStateFile = "";
 
     private long completedPasses;
     private long doneBytes;
@@ -70,7 +70,7 @@ final class DiskScrubber {
     private volatile ScrubStatus status = ScrubStatus.NONE;
 
     private enum Phase {
-        RESTING,
+        IDLE,
         LOG,
         /** The phase in which the log writer thread verifies the small metadata files and rewrites corrupt ones. */
         SMALL_FILES,
@@ -120,23 +120,23 @@ final class DiskScrubber {
         rateLimiter = new ByteRateLimiter(bytesPerSecond);
         LogVerifier begun = store.newLogVerifier();
         verifier = Optional.of(begun);
-        totalBytes = begun.totalBytes() + stateMachine.durableBytes();
+        totalBytes = begun.totalBytes() + stateMachine.sizeOnDiskBytes();
         doneBytes = 0;
-        stateFile = "";
+        lastVerifiedStateFile = "";
         phase = Phase.LOG;
         publishStatus();
     }
 
-    private long rate() {
+    private long targetBytesPerSecond() {
         long seconds = Math.max(1, config.interval().toSeconds());
-        long bytes = store.log().sizeBytes() + stateMachine.durableBytes();
+        long bytes = store.log().sizeBytes() + stateMachine.sizeOnDiskBytes();
         return Math.min(config.bytesPerSecond(), Math.max(BYTES_PER_SECOND_MIN, bytes / seconds + 1));
     }
 
     /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
-        if (phase == Phase.RESTING) {
-            if (count()) {
+        if (phase == Phase.IDLE) {
+            if (updateCorruptionCounts()) {
                 onCorruption.run(); // Report corruption that an ordinary log read has found.
             }
             if (config.interval().isZero()) {
@@ -147,7 +147,7 @@ final class DiskScrubber {
             }
             // The first scrub after startup reads at the maximum configured rate, because the disk may have been
             // corrupted while the process was down.
-            start(completedPasses == 0 ? config.bytesPerSecond() : rate(), nowNanos);
+            start(completedPasses == 0 ? config.bytesPerSecond() : targetBytesPerSecond(), nowNanos);
         }
         long waitNanos = rateLimiter.waitNanos(nowNanos);
         if (phase == Phase.SMALL_FILES || waitNanos > 0) {
@@ -156,7 +156,7 @@ final class DiskScrubber {
         if (phase == Phase.LOG) {
             scrubLog(nowNanos);
         } else if (phase == Phase.STATE) {
-            scrubState(nowNanos);
+            scrubStateMachineFiles(nowNanos);
         }
         publishStatus();
         return phase == Phase.SMALL_FILES ? Long.MAX_VALUE : 1;
@@ -166,7 +166,7 @@ final class DiskScrubber {
         LogVerifier reading = verifier.orElseThrow();
         rateLimiter.consume(reading.step(STEP_BYTES), nowNanos);
         doneBytes = reading.doneBytes();
-        if (count()) {
+        if (updateCorruptionCounts()) {
             onCorruption.run();
         }
         if (reading.isDone()) {
@@ -184,8 +184,8 @@ final class DiskScrubber {
         }
     }
 
-    private void scrubState(long nowNanos) throws IOException {
-        Optional<StateMachine.CheckedFile> next = stateMachine.checkFileAfter(stateFile);
+    private void scrubStateMachineFiles(long nowNanos) throws IOException {
+        Optional<StateMachine.CheckedFile> next = stateMachine.verifyNextStateFile(lastVerifiedStateFile);
         if (next.isEmpty()) {
             completedPasses++;
             log.info(
@@ -198,7 +198,7 @@ final class DiskScrubber {
             return;
         }
         StateMachine.CheckedFile file = next.get();
-        stateFile = file.name();
+        lastVerifiedStateFile = file.name();
         rateLimiter.consume(file.sizeBytes(), nowNanos);
         doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
         Optional<String> problem = file.problem();
@@ -213,8 +213,8 @@ final class DiskScrubber {
             verifier.get().close();
             verifier = Optional.empty();
         }
-        if (phase != Phase.RESTING) {
-            phase = Phase.RESTING;
+        if (phase != Phase.IDLE) {
+            phase = Phase.IDLE;
             doneBytes = totalBytes;
             passStartNanos =
                     Math.max(nowNanos + 1, startNanos + config.interval().toNanos());
@@ -242,7 +242,7 @@ final class DiskScrubber {
      * Updates the statistics of corrupt and repaired log locations, including corruption that ordinary reads have
      * found. Returns whether there is new corruption since the last call.
      */
-    private boolean count() {
+    private boolean updateCorruptionCounts() {
         List<CorruptRange> now = store.log().corruptRanges();
         List<String> wornNow = store.log().degradedFiles();
         if (now.equals(unrepairedRanges) && wornNow.equals(degradedFiles)) {
@@ -274,6 +274,6 @@ final class DiskScrubber {
         degradedFiles.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
         corruptStateFiles.forEach((name, problem) -> open.add(name + ": " + problem));
         status = new ScrubStatus(
-                phase != Phase.RESTING, completedPasses, doneBytes, totalBytes, corruptCount, repairedCount, open);
+                phase != Phase.IDLE, completedPasses, doneBytes, totalBytes, corruptCount, repairedCount, open);
     }
 }

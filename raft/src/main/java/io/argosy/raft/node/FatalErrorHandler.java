@@ -17,5 +17,5 @@ public interface FatalErrorHandler {
     FatalErrorHandler HALT = (exitCode, cause) -> Runtime.getRuntime().halt(exitCode);
 
     /** Called once, on the thread that failed, after the failure was logged. */
-    void failed(int exitCode, Throwable cause);
+    void onFatalError(int exitCode, Throwable cause);
 }

@@ -46,19 +46,19 @@ final class GroupBootstrapper {
     private final RaftConfig config;
     private final PeerTransport transport;
     private final Supplier<UUID> uuids;
-    private final Supplier<StoreDescription> describeSelf;
+    private final Supplier<StoreDescription> localStoreDescription;
     private final BiFunction<String, Membership, CompletableFuture<Void>> joinLocally;
 
     GroupBootstrapper(
             RaftConfig config,
             PeerTransport transport,
             Supplier<UUID> uuids,
-            Supplier<StoreDescription> describeSelf,
+            Supplier<StoreDescription> localStoreDescription,
             BiFunction<String, Membership, CompletableFuture<Void>> joinLocally) {
         this.config = config;
         this.transport = transport;
         this.uuids = uuids;
-        this.describeSelf = describeSelf;
+        this.localStoreDescription = localStoreDescription;
         this.joinLocally = joinLocally;
     }
 
@@ -68,8 +68,8 @@ final class GroupBootstrapper {
             asked.put(
                     seed,
                     seed.equals(config.self())
-                            ? CompletableFuture.completedFuture(describeSelf.get())
-                            : withPeerInError(seed, UNREACHABLE_TEXT, transport.describeStore(seed)));
+                            ? CompletableFuture.completedFuture(localStoreDescription.get())
+                            : addPeerToErrorMessage(seed, UNREACHABLE_TEXT, transport.describeStore(seed)));
         }
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
                 .thenCompose(all -> {
@@ -95,10 +95,10 @@ final class GroupBootstrapper {
      * Finishes an interrupted bootstrap on this replica alone, by storing the initial membership that a peer has. That
      * membership must name this replica's data directory, so a wiped directory cannot take over an old identity.
      */
-    CompletableFuture<Void> finishFromPeer(ReplicaId source) {
-        return withPeerInError(source, UNREACHABLE_TEXT, transport.describeStore(source))
+    CompletableFuture<Void> finishBootstrapFromPeer(ReplicaId source) {
+        return addPeerToErrorMessage(source, UNREACHABLE_TEXT, transport.describeStore(source))
                 .thenCompose(theirs -> {
-                    RaftMember self = describeSelf.get().member();
+                    RaftMember self = localStoreDescription.get().member();
                     Membership initial = theirs.initialMembership()
                             .filter(membership -> membership.voters().contains(self))
                             .orElseThrow(() -> new BootstrapException(describePeer(source)
@@ -125,7 +125,7 @@ final class GroupBootstrapper {
             List<RaftMember> voters =
                     seeds.values().stream().map(StoreDescription::member).toList();
             return new Membership(uuids.get(), voters)
-                    .withFlush(config.storage().flush());
+                    .withFlushMode(config.storage().flush());
         }
         Membership existing = first.get().membership().orElseThrow();
         // Find the membership with which the Raft group was created. A replica that joins late writes it as log entry
@@ -168,14 +168,14 @@ final class GroupBootstrapper {
             done = done.thenCompose(before -> {
                 CompletableFuture<Void> adopting = seed.equals(config.self())
                         ? joinLocally.apply(config.groupName(), membership)
-                        : transport.adoptGroup(seed, config.groupName(), membership);
-                return withPeerInError(seed, "did not adopt group " + membership.groupUuid(), adopting);
+                        : transport.requestPeerToJoinGroup(seed, config.groupName(), membership);
+                return addPeerToErrorMessage(seed, "did not adopt group " + membership.groupUuid(), adopting);
             });
         }
         return done;
     }
 
-    private <T> CompletableFuture<T> withPeerInError(ReplicaId seed, String what, CompletableFuture<T> response) {
+    private <T> CompletableFuture<T> addPeerToErrorMessage(ReplicaId seed, String what, CompletableFuture<T> response) {
         return response.exceptionallyCompose(failure -> {
             Throwable cause =
                     failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

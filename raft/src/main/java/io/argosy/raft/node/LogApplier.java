@@ -26,7 +26,7 @@ final class LogApplier implements SteppedWorker {
 
     private static final Logger log = LoggerFactory.getLogger(LogApplier.class);
 
-    private static final int RUN_ENTRIES_MAX = 1024;
+    private static final int BATCH_ENTRIES_MAX = 1024;
     private static final int BATCH_BYTES_MAX = 4 << 20;
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /**
@@ -35,7 +35,7 @@ final class LogApplier implements SteppedWorker {
      */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private static final long DAMAGE_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long CORRUPTION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final StateMachine stateMachine;
@@ -58,7 +58,7 @@ final class LogApplier implements SteppedWorker {
      * Whether the applier is waiting for more entries to form a larger batch. Meanwhile, it is woken only for an entry
      * that a caller is waiting for.
      */
-    private volatile boolean batching;
+    private volatile boolean waitingToFillBatch;
 
     private volatile boolean draining;
     private volatile boolean stopped;
@@ -67,7 +67,7 @@ final class LogApplier implements SteppedWorker {
     private volatile long appliedIndex;
 
     /** The applied index at the time when the applier last became idle. */
-    private long idleIndex;
+    private long appliedIndexWhenLastIdle;
 
     private boolean corruptionLogged;
     /** Entries that were not applied because the state machine's disk was full. Retried before any others. */
@@ -76,7 +76,7 @@ final class LogApplier implements SteppedWorker {
      * Whether the applier is blocked until a corrupt entry is repaired or disk space is freed. While it is blocked,
      * newly committed entries do not wake it.
      */
-    private volatile boolean waitsForDisk;
+    private volatile boolean blockedByDiskProblem;
 
     private volatile @Nullable RestoreRequest restore;
 
@@ -131,7 +131,7 @@ final class LogApplier implements SteppedWorker {
      * Removes and returns the oldest uncollected hash of a block of 1,024 applied entries. The event loop collects
      * these hashes to detect divergence between replicas.
      */
-    Optional<HashedWindow> pollHashedWindow() {
+    Optional<HashedWindow> pollAppliedEntriesHash() {
         return Optional.ofNullable(windows.poll());
     }
 
@@ -146,7 +146,7 @@ final class LogApplier implements SteppedWorker {
                 awaitedIndex = Math.max(awaitedIndex, index);
             }
             targetIndex = index;
-            if (!batching || appliedIndex < awaitedIndex) {
+            if (!waitingToFillBatch || appliedIndex < awaitedIndex) {
                 wake.signal();
             }
         }
@@ -179,9 +179,9 @@ final class LogApplier implements SteppedWorker {
 
     @Override
     public long step() {
-        waitsForDisk = false;
+        blockedByDiskProblem = false;
         if (stopped) {
-            return ENDED;
+            return WORKER_STOPPED;
         }
         RestoreRequest due = restore;
         if (due != null) {
@@ -194,20 +194,23 @@ final class LogApplier implements SteppedWorker {
             return applyNextBatch(target);
         }
         if (!completeReads() && draining) {
-            return ENDED;
+            return WORKER_STOPPED;
         }
-        batching = appliedIndex > idleIndex && appliedIndex > awaitedIndex;
-        idleIndex = appliedIndex;
-        return batching ? LINGER_NANOS : IDLE_NANOS;
+        waitingToFillBatch = appliedIndex > appliedIndexWhenLastIdle && appliedIndex > awaitedIndex;
+        appliedIndexWhenLastIdle = appliedIndex;
+        return waitingToFillBatch ? LINGER_NANOS : IDLE_NANOS;
     }
 
     @Override
     public boolean hasWork() {
-        return draining || stopped || restore != null || (!waitsForDisk && (mayApply() || readIsDue()));
+        return draining
+                || stopped
+                || restore != null
+                || (!blockedByDiskProblem && (mayApply() || hasCompletableRead()));
     }
 
     private boolean mayApply() {
-        return appliedIndex < targetIndex && (!batching || appliedIndex < awaitedIndex);
+        return appliedIndex < targetIndex && (!waitingToFillBatch || appliedIndex < awaitedIndex);
     }
 
     private void restore(RestoreRequest due) {
@@ -237,14 +240,14 @@ final class LogApplier implements SteppedWorker {
     private long applyNextBatch(long target) {
         List<LogEntry> run = retryBatch.isEmpty() ? nextBatch(target) : retryBatch;
         if (run.isEmpty()) {
-            return retryAfter(DAMAGE_RETRY_NANOS);
+            return retryAfter(CORRUPTION_RETRY_NANOS);
         }
         try {
             stateMachine.apply(run);
             retryBatch = List.of();
         } catch (StateMachine.NoSpaceException e) {
             retryBatch = run;
-            waitsForDisk = true;
+            blockedByDiskProblem = true;
             return retryAfter(DISK_FULL_RETRY_NANOS);
         }
         for (int i = 0; i < run.size(); i++) {
@@ -266,11 +269,11 @@ final class LogApplier implements SteppedWorker {
      * {@code ENDED} instead, which stops the applier.
      */
     private long retryAfter(long nanos) {
-        return draining ? ENDED : nanos;
+        return draining ? WORKER_STOPPED : nanos;
     }
 
     private List<LogEntry> nextBatch(long target) {
-        List<LogEntry> run = tail.slice(appliedIndex + 1, target, BATCH_BYTES_MAX, RUN_ENTRIES_MAX);
+        List<LogEntry> run = tail.slice(appliedIndex + 1, target, BATCH_BYTES_MAX, BATCH_ENTRIES_MAX);
         return run.isEmpty() ? readBatch(target) : run;
     }
 
@@ -288,7 +291,7 @@ final class LogApplier implements SteppedWorker {
                 corruptionLogged = true;
             }
             onCorruption.run();
-            waitsForDisk = true;
+            blockedByDiskProblem = true;
             return List.of();
         } catch (IOException e) {
             throw new DiskFailure("reading entry " + from + " to apply it failed", e);
@@ -316,7 +319,7 @@ final class LogApplier implements SteppedWorker {
         }
     }
 
-    private boolean readIsDue() {
+    private boolean hasCompletableRead() {
         PendingRead head = reads.peek();
         return head != null && head.index <= appliedIndex;
     }
@@ -327,7 +330,7 @@ final class LogApplier implements SteppedWorker {
      */
     private boolean completeReads() {
         boolean any = false;
-        while (readIsDue()) {
+        while (hasCompletableRead()) {
             PendingRead due = reads.remove();
             due.response.complete(appliedIndex);
             any = true;

@@ -48,27 +48,27 @@ final class MissingLogFetcher {
     private Phase phase = Phase.IDLE;
     private long requestId;
     private Optional<ReplacementSegment> replacement = Optional.empty();
-    private List<ReplicaId> sources = List.of();
-    private int source;
+    private List<ReplicaId> sourcePeers = List.of();
+    private int sourcePeerIndex;
     /**
      * The index of the log entry that a peer most recently failed to provide. The next field counts how many peers have
      * failed to provide that entry.
      */
     private long failedIndex;
 
-    private int failures;
+    private int failureCount;
     /**
      * The peers that responded that they cannot provide the entry at {@code failedIndex}, because it is trimmed,
      * corrupt or beyond the end of their log.
      */
     private final Set<ReplicaId> peersLackingEntry = new HashSet<>();
 
-    private boolean prepending;
+    private boolean backfilling;
     /**
      * The index range of the corrupt segment file that is being repaired. The replacement file may cover only a part of
      * this range; the field {@code targetRange} holds that part.
      */
-    private IndexRange file = new IndexRange(1, 1);
+    private IndexRange corruptSegmentRange = new IndexRange(1, 1);
 
     private IndexRange targetRange = new IndexRange(1, 1);
 
@@ -78,7 +78,7 @@ final class MissingLogFetcher {
      */
     private final Set<IndexRange> failedRanges = new HashSet<>();
 
-    private boolean prependingStuck;
+    private boolean backfillBlocked;
 
     private long fetchedBytes;
     private boolean trimmedOnPeer;
@@ -86,10 +86,10 @@ final class MissingLogFetcher {
      * Whether the replacement segment covers only the later part of the corrupt segment, because no replica has the
      * earlier entries any more.
      */
-    private boolean rangeShortened;
+    private boolean skipsUnrecoverablePrefix;
 
-    private long dueNanos;
-    private boolean scheduled;
+    private long nextStepNanos;
+    private boolean stepScheduled;
     private volatile Optional<CatchUpProgress> progress = Optional.empty();
 
     private enum Phase {
@@ -159,19 +159,19 @@ final class MissingLogFetcher {
     /** Schedules a check for missing or corrupt entries. */
     void scheduleCheck(long nowNanos) {
         if (phase == Phase.IDLE) {
-            scheduled = true;
-            dueNanos = nowNanos;
+            stepScheduled = true;
+            nextStepNanos = nowNanos;
         }
     }
 
     /** Performs the pending work, and returns the nanoseconds until the next step. */
     long step(long nowNanos) throws IOException {
         if (phase == Phase.IDLE) {
-            if (!scheduled) {
+            if (!stepScheduled) {
                 return Long.MAX_VALUE;
             }
-            if (dueNanos - nowNanos > 0) {
-                return dueNanos - nowNanos;
+            if (nextStepNanos - nowNanos > 0) {
+                return nextStepNanos - nowNanos;
             }
             startFetch();
         }
@@ -186,36 +186,36 @@ final class MissingLogFetcher {
                 fetchEntries();
             }
         }
-        return phase == Phase.IDLE && scheduled ? Math.max(1, dueNanos - nowNanos) : Long.MAX_VALUE;
+        return phase == Phase.IDLE && stepScheduled ? Math.max(1, nextStepNanos - nowNanos) : Long.MAX_VALUE;
     }
 
     private void startFetch() throws IOException {
-        scheduled = false;
-        sources = replica.peers();
-        source = 0;
+        stepScheduled = false;
+        sourcePeers = replica.peers();
+        sourcePeerIndex = 0;
         fetchedBytes = 0;
         trimmedOnPeer = false;
-        failures = 0;
+        failureCount = 0;
         peersLackingEntry.clear();
-        rangeShortened = false;
-        Optional<IndexRange> range = raftLog.repairRanges().stream()
+        skipsUnrecoverablePrefix = false;
+        Optional<IndexRange> range = raftLog.rangesToRepair().stream()
                 .filter(r -> !failedRanges.contains(r))
                 .findFirst();
         if (range.isPresent()) {
-            prepending = false;
-            file = range.get();
-            rewriteRange(file);
+            backfilling = false;
+            corruptSegmentRange = range.get();
+            rewriteRange(corruptSegmentRange);
         } else if (isActiveSegmentCorrupt()) {
             phase = Phase.INSERTING;
             replica.runOnWriter(() -> runUnlessDiskFull(store::rollIfCorrupt), () -> {
                 phase = Phase.IDLE;
                 retryLater(isActiveSegmentCorrupt() ? RETRY_NANOS : 0);
             });
-        } else if (!prependingStuck && raftLog.firstIndex() > Math.max(1, replica.firstNeededIndex())) {
-            prepending = true;
+        } else if (!backfillBlocked && raftLog.firstIndex() > Math.max(1, replica.firstNeededIndex())) {
+            backfilling = true;
             phase = Phase.LOCATING;
-        } else if (prependingStuck || !failedRanges.isEmpty()) {
-            prependingStuck = false;
+        } else if (backfillBlocked || !failedRanges.isEmpty()) {
+            backfillBlocked = false;
             failedRanges.clear();
             retryLater(RETRY_NANOS);
         }
@@ -235,7 +235,7 @@ final class MissingLogFetcher {
      * appends (sealed) before it can be rewritten.
      */
     private boolean isActiveSegmentCorrupt() {
-        List<IndexRange> ranges = raftLog.repairRanges();
+        List<IndexRange> ranges = raftLog.rangesToRepair();
         return raftLog.corruptRanges().stream()
                 .anyMatch(d -> ranges.stream().noneMatch(r -> r.from() <= d.toIndex() && d.toIndex() <= r.to()));
     }
@@ -254,8 +254,8 @@ final class MissingLogFetcher {
                 "rewriting a file of the log fromIndex={} toIndex={} because={}",
                 range.from(),
                 range.to(),
-                prepending ? "older log entries are missing on this replica" : "entries or headers are corrupt");
-        replacement = Optional.of(store.beginReplacement(range, prevTerm));
+                backfilling ? "older log entries are missing on this replica" : "entries or headers are corrupt");
+        replacement = Optional.of(store.beginReplacementSegment(range, prevTerm));
         phase = Phase.FILLING;
     }
 
@@ -265,17 +265,17 @@ final class MissingLogFetcher {
      */
     private void fetchPrevTerm() {
         IndexRange range = targetRange;
-        send(new ReadLog(range.from(), range.to(), BulkTransferMessages.PART_BYTES_MAX), first -> {
+        send(new ReadLog(range.from(), range.to(), BulkTransferMessages.CHUNK_BYTES_MAX), first -> {
             if (first.entries().isEmpty() || !isEntryVerified(first.entries().get(0), first.committedIndex())) {
-                nextSource(range.from(), "the peer's entry cannot be verified to be the same entry");
+                switchToNextPeer(range.from(), "the peer's entry cannot be verified to be the same entry");
                 return;
             }
             if (first.prevTerm() == BulkTransferMessages.LogChunk.TERM_UNKNOWN) {
-                nextSource(range.from(), "the peer does not know the term of the preceding entry");
+                switchToNextPeer(range.from(), "the peer does not know the term of the preceding entry");
                 return;
             }
             start(range, first.prevTerm());
-            appendFetched(first);
+            appendFetchedEntries(first);
         });
     }
 
@@ -284,7 +284,7 @@ final class MissingLogFetcher {
      * segment. Extending the log backward also needs the index at which the peer's segment starts.
      */
     private void fetchSegmentStart() {
-        if (!prepending) {
+        if (!backfilling) {
             fetchPrevTerm();
             return;
         }
@@ -292,16 +292,16 @@ final class MissingLogFetcher {
         send(new ReadLog(last, last, 1), part -> {
             long from = Math.max(1, Math.max(part.firstIndex(), replica.firstNeededIndex()));
             if (from > last || last > part.committedIndex()) {
-                nextSource(last, "the peer does not have this range of the log");
+                switchToNextPeer(last, "the peer does not have this range of the log");
                 return;
             }
-            send(new ReadLog(from, last, BulkTransferMessages.PART_BYTES_MAX), first -> {
+            send(new ReadLog(from, last, BulkTransferMessages.CHUNK_BYTES_MAX), first -> {
                 if (first.prevTerm() == BulkTransferMessages.LogChunk.TERM_UNKNOWN) {
-                    nextSource(last, "the peer does not know the term of the preceding entry");
+                    switchToNextPeer(last, "the peer does not know the term of the preceding entry");
                     return;
                 }
                 start(new IndexRange(from, last), first.prevTerm());
-                appendFetched(first);
+                appendFetchedEntries(first);
             });
         });
     }
@@ -313,9 +313,9 @@ final class MissingLogFetcher {
             return;
         }
         long next = filling.nextIndex();
-        if (!prepending && !isCorrupt(next)) {
+        if (!backfilling && !isCorrupt(next)) {
             try {
-                List<LogEntry> own = raftLog.read(next, BulkTransferMessages.PART_BYTES_MAX);
+                List<LogEntry> own = raftLog.read(next, BulkTransferMessages.CHUNK_BYTES_MAX);
                 filling.add(own);
                 rateLimiter.consume(sizeOf(own), fetchClient.nowNanos());
                 return;
@@ -328,8 +328,8 @@ final class MissingLogFetcher {
                 return;
             }
         }
-        long last = prepending ? filling.range().to() : corruptRangeEnd(next);
-        send(new ReadLog(next, last, BulkTransferMessages.PART_BYTES_MAX), this::appendFetched);
+        long last = backfilling ? filling.range().to() : corruptRangeEnd(next);
+        send(new ReadLog(next, last, BulkTransferMessages.CHUNK_BYTES_MAX), this::appendFetchedEntries);
     }
 
     private boolean isCorrupt(long index) {
@@ -346,7 +346,7 @@ final class MissingLogFetcher {
         return Math.min(to, replacement.orElseThrow().range().to());
     }
 
-    private void appendFetched(BulkTransferMessages.LogChunk part) throws IOException {
+    private void appendFetchedEntries(BulkTransferMessages.LogChunk part) throws IOException {
         ReplacementSegment filling = replacement.orElseThrow();
         int certain = 0;
         for (LogEntry entry : part.entries()) {
@@ -357,12 +357,12 @@ final class MissingLogFetcher {
             certain++;
         }
         if (certain == 0) {
-            nextSource(filling.nextIndex(), "the peer's entry cannot be verified to be the same entry");
+            switchToNextPeer(filling.nextIndex(), "the peer's entry cannot be verified to be the same entry");
             return;
         }
         filling.add(part.entries().subList(0, certain));
         progress = Optional.of(new CatchUpProgress(
-                prepending ? "older log" : "damaged entries", sources.get(source), fetchedBytes, 0));
+                backfilling ? "older log" : "damaged entries", sourcePeers.get(sourcePeerIndex), fetchedBytes, 0));
     }
 
     private boolean isEntryVerified(LogEntry entry, long committedThere) {
@@ -377,14 +377,14 @@ final class MissingLogFetcher {
     }
 
     private void send(ReadLog request, ChunkHandler receiver) {
-        if (source >= sources.size()) {
+        if (sourcePeerIndex >= sourcePeers.size()) {
             deferSegment("there is no other replica");
             return;
         }
         Phase before = phase;
         phase = Phase.WAITING;
         long question = ++requestId;
-        fetchClient.send(sources.get(source), request, response -> {
+        fetchClient.send(sourcePeers.get(sourcePeerIndex), request, response -> {
             if (phase != Phase.WAITING || question != requestId) {
                 return; // Stale response: a snapshot has restarted the fetch.
             }
@@ -396,11 +396,11 @@ final class MissingLogFetcher {
                 // Choose the log index under which this failure is counted; the count shows when every peer has failed.
                 // A fetch of entries older than the local log begins with two requests for different indexes. Their
                 // failures must add up, so both use the index just before the local log.
-                long index = prepending && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
+                long index = backfilling && before == Phase.LOCATING ? raftLog.firstIndex() - 1 : request.fromIndex();
                 if (response.isPresent() && response.get() instanceof BulkTransferMessages.Rejected rejected) {
                     onRejected(index, rejected.reason());
                 }
-                nextSource(index, response.map(Object::toString).orElse("the request to the peer failed"));
+                switchToNextPeer(index, response.map(Object::toString).orElse("the request to the peer failed"));
             }
         });
     }
@@ -411,7 +411,7 @@ final class MissingLogFetcher {
             trimmedOnPeer = true;
         }
         if (reason == Reason.TRIMMED || reason == Reason.DAMAGED || reason == Reason.NEVER_HAD) {
-            peersLackingEntry.add(sources.get(source));
+            peersLackingEntry.add(sourcePeers.get(sourcePeerIndex));
         }
     }
 
@@ -422,7 +422,7 @@ final class MissingLogFetcher {
     private void trackFailuresOf(long index) {
         if (failedIndex != index) {
             failedIndex = index;
-            failures = 0;
+            failureCount = 0;
             peersLackingEntry.clear();
         }
     }
@@ -435,13 +435,14 @@ final class MissingLogFetcher {
      * Switches to the next peer after the current one failed to provide the entry at the given index. Gives up once
      * every peer has failed for that entry.
      */
-    private void nextSource(long index, String reason) throws IOException {
-        log.info("cannot fetch log entries index={} from={} reason={}", index, sources.get(source), reason);
+    private void switchToNextPeer(long index, String reason) throws IOException {
+        log.info(
+                "cannot fetch log entries index={} from={} reason={}", index, sourcePeers.get(sourcePeerIndex), reason);
         trackFailuresOf(index);
-        source = (source + 1) % sources.size();
-        if (++failures == sources.size()) {
-            if (canDropEntry()) {
-                dropEntry();
+        sourcePeerIndex = (sourcePeerIndex + 1) % sourcePeers.size();
+        if (++failureCount == sourcePeers.size()) {
+            if (canTrimUnrepairableEntry()) {
+                trimUnrepairableEntry();
             } else {
                 deferSegment("no replica could provide the entries");
             }
@@ -456,12 +457,12 @@ final class MissingLogFetcher {
      * Returns whether a corrupt entry that no peer has can be trimmed instead of repaired. That requires that the state
      * machine has durably applied the whole segment, and will not read the entry again.
      */
-    private boolean canDropEntry() {
+    private boolean canTrimUnrepairableEntry() {
         long index = nextIndex();
-        return !prepending
+        return !backfilling
                 && trimmedOnPeer
                 && failedIndex == index
-                && peersLackingEntry.containsAll(sources)
+                && peersLackingEntry.containsAll(sourcePeers)
                 && index < replica.firstNeededIndex()
                 && targetRange.to() <= replica.trimmableIndex()
                 && targetRange.to() <= replica.committedIndex();
@@ -471,7 +472,7 @@ final class MissingLogFetcher {
      * Trims the log past a corrupt entry that no peer can provide. If later entries of the same segment are still
      * needed, they are rewritten into a shorter segment.
      */
-    private void dropEntry() throws IOException {
+    private void trimUnrepairableEntry() throws IOException {
         long index = nextIndex();
         long to = targetRange.to();
         long from = Math.max(index + 1, replica.firstNeededIndex());
@@ -487,13 +488,13 @@ final class MissingLogFetcher {
                     replica.onTrimmed();
                     replica.onRepaired();
                 } else {
-                    failedRanges.add(file);
+                    failedRanges.add(corruptSegmentRange);
                 }
                 retryLater(0);
             });
             return;
         }
-        rangeShortened = true;
+        skipsUnrecoverablePrefix = true;
         rewriteRange(new IndexRange(from, to));
     }
 
@@ -501,7 +502,7 @@ final class MissingLogFetcher {
         filled.seal();
         phase = Phase.INSERTING;
         boolean[] inserted = new boolean[1];
-        boolean trims = rangeShortened;
+        boolean trims = skipsUnrecoverablePrefix;
         boolean[] trimmed = new boolean[1];
         RaftLogWriter.DiskAction into = () -> {
             if (trims) {
@@ -530,7 +531,7 @@ final class MissingLogFetcher {
 
     /** Postpones the segment that is being fetched, so that other segments are repaired first. */
     private void deferSegment(String reason) {
-        if (trimmedOnPeer && !prepending) {
+        if (trimmedOnPeer && !backfilling) {
             replica.onUnrepairable(new IndexRange(nextIndex(), targetRange.to()));
         }
         abandonFetch(reason);
@@ -538,10 +539,10 @@ final class MissingLogFetcher {
     }
 
     private void markRangeFailed() {
-        if (prepending) {
-            prependingStuck = true;
+        if (backfilling) {
+            backfillBlocked = true;
         } else {
-            failedRanges.add(file);
+            failedRanges.add(corruptSegmentRange);
         }
         retryLater(0);
     }
@@ -565,7 +566,7 @@ final class MissingLogFetcher {
     void restart() {
         reset();
         failedRanges.clear();
-        prependingStuck = false;
+        backfillBlocked = false;
         retryLater(0);
     }
 
@@ -585,8 +586,8 @@ final class MissingLogFetcher {
     }
 
     private void retryLater(long nanos) {
-        scheduled = true;
-        dueNanos = fetchClient.nowNanos() + nanos;
+        stepScheduled = true;
+        nextStepNanos = fetchClient.nowNanos() + nanos;
     }
 
     private long termAt(long index) {

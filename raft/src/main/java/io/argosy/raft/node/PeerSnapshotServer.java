@@ -28,12 +28,12 @@ final class PeerSnapshotServer {
      * How long a snapshot is kept after a peer last read from it. The peer must resume log replication within this
      * time, because the entries after the snapshot may then be trimmed.
      */
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** The maximum age of a snapshot that is reused for a new request. */
     private static final long REUSE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private static final long NOTHING_PINNED = Long.MAX_VALUE;
+    private static final long NO_PINNED_INDEX = Long.MAX_VALUE;
 
     private final StateMachine stateMachine;
     private final ReplicaStore store;
@@ -41,7 +41,7 @@ final class PeerSnapshotServer {
     private long id;
     private long createdNanos;
     private long lastReadNanos;
-    private volatile long pinnedIndex = NOTHING_PINNED;
+    private volatile long pinnedIndex = NO_PINNED_INDEX;
 
     PeerSnapshotServer(StateMachine stateMachine, ReplicaStore store) {
         this.stateMachine = stateMachine;
@@ -105,7 +105,7 @@ final class PeerSnapshotServer {
             store.checkpointDirectory(); // This call empties the directory, which deletes the snapshot files.
             return false;
         }
-        OutgoingSnapshot taken = store.offerSnapshot(index);
+        OutgoingSnapshot taken = store.prepareOutgoingSnapshot(index);
         current = Optional.of(taken);
         id++;
         pinnedIndex = index;
@@ -116,12 +116,12 @@ final class PeerSnapshotServer {
     }
 
     BulkTransferMessages.Response read(BulkTransferMessages.ReadSnapshot request, long nowNanos) {
-        if (current.isEmpty() || request.snapshot() != id) {
-            return new Rejected(Reason.GONE, "snapshot " + request.snapshot() + " no longer exists on this replica");
+        if (current.isEmpty() || request.snapshotId() != id) {
+            return new Rejected(Reason.GONE, "snapshot " + request.snapshotId() + " no longer exists on this replica");
         }
         lastReadNanos = nowNanos;
         try {
-            ByteBuffer bytes = current.get().read(request.file(), request.offset(), request.bytes());
+            ByteBuffer bytes = current.get().read(request.fileIndex(), request.offset(), request.bytes());
             return new BulkTransferMessages.SnapshotChunk(bytes, LogEntry.crcOf(bytes));
         } catch (IllegalArgumentException e) {
             return new Rejected(Reason.GONE, String.valueOf(e.getMessage()));
@@ -136,14 +136,14 @@ final class PeerSnapshotServer {
      * called again.
      */
     long step(long nowNanos) {
-        if (current.isPresent() && nowNanos - lastReadNanos > IDLE_NANOS) {
+        if (current.isPresent() && nowNanos - lastReadNanos > IDLE_TIMEOUT_NANOS) {
             releaseSnapshot();
         }
-        return current.isPresent() ? Math.max(1, lastReadNanos + IDLE_NANOS - nowNanos + 1) : Long.MAX_VALUE;
+        return current.isPresent() ? Math.max(1, lastReadNanos + IDLE_TIMEOUT_NANOS - nowNanos + 1) : Long.MAX_VALUE;
     }
 
     void releaseSnapshot() {
-        pinnedIndex = NOTHING_PINNED;
+        pinnedIndex = NO_PINNED_INDEX;
         if (current.isPresent()) {
             try {
                 current.get().close();

@@ -17,7 +17,7 @@ final class PendingAdminRequests {
 
     private final RaftCore core;
     /** If no new leader is known this long after a transfer started, its outcome is reported as unknown. */
-    private final long transferNanosMax;
+    private final long leadershipTransferTimeoutNanos;
 
     private final List<PendingChange> changes = new ArrayList<>();
     private Optional<PendingTransfer> transfer = Optional.empty();
@@ -26,9 +26,9 @@ final class PendingAdminRequests {
 
     private record PendingTransfer(ReplicaId target, long deadlineNanos, CompletableFuture<RaftAdminResult> response) {}
 
-    PendingAdminRequests(RaftCore core, long transferNanosMax) {
+    PendingAdminRequests(RaftCore core, long leadershipTransferTimeoutNanos) {
         this.core = core;
-        this.transferNanosMax = transferNanosMax;
+        this.leadershipTransferTimeoutNanos = leadershipTransferTimeoutNanos;
     }
 
     void track(RaftAdminDecision decision, CompletableFuture<RaftAdminResult> response, long nowNanos) {
@@ -36,7 +36,8 @@ final class PendingAdminRequests {
             changes.add(new PendingChange(appended.index(), appended.term(), response));
         } else if (decision instanceof RaftAdminDecision.TransferStarted handing) {
             transfer.ifPresent(older -> older.response.complete(new RaftAdminResult.Unknown()));
-            transfer = Optional.of(new PendingTransfer(handing.target(), nowNanos + transferNanosMax, response));
+            transfer = Optional.of(
+                    new PendingTransfer(handing.target(), nowNanos + leadershipTransferTimeoutNanos, response));
         } else if (decision instanceof RaftAdminDecision.Allowed) {
             response.complete(new RaftAdminResult.Done());
         } else if (decision instanceof RaftAdminDecision.NotLeader notLeader) {
@@ -49,7 +50,7 @@ final class PendingAdminRequests {
     }
 
     /** Completes the requests whose outcome is known. Called at the end of each event loop iteration. */
-    void completeFinished(long nowNanos) {
+    void completeFinishedRequests(long nowNanos) {
         if (!changes.isEmpty()) {
             changes.removeIf(this::tryComplete);
         }

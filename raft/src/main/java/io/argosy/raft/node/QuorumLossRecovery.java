@@ -52,7 +52,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
      * @param appliedIndex the last index that its state machine has durably applied, which is therefore known to be
      *     committed
      * @param membership the membership in effect at the end of its log
-     * @param mayHaveLostMore whether it has lost entries from the end of its log. It then votes as if it still had
+     * @param mayHaveLostLogTail whether it has lost entries from the end of its log. It then votes as if it still had
      *     them, and so rejects even a candidate whose log equals its current one
      */
     public record SurvivingReplica(
@@ -68,7 +68,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
             long appliedIndex,
             List<CorruptRange> corruptRanges,
             Membership membership,
-            boolean mayHaveLostMore) {}
+            boolean mayHaveLostLogTail) {}
 
     /** A recovery plan, or the reason why the Raft group cannot be recovered. */
     public sealed interface PlanResult {
@@ -106,7 +106,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 if (!disk.exists(directory.resolve("identity"))) {
                     throw new IllegalArgumentException(directory + " is not the data directory of a replica");
                 }
-                DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, directory, storage, UUID::randomUUID);
+                DiskReplicaStore store =
+                        DiskReplicaStore.openWithoutMaintenanceThread(disk, directory, storage, UUID::randomUUID);
                 try {
                     all.openStores.add(new OpenStore(store, survivor(directory, store, applied.of(directory))));
                 } catch (IOException | RuntimeException e) {
@@ -215,8 +216,8 @@ public final class QuorumLossRecovery implements AutoCloseable {
         List<RaftMember> left =
                 before.voters().stream().filter(v -> alive.contains(v.id())).toList();
         long whole = survivors().stream()
-                .filter(survivor ->
-                        !survivor.mayHaveLostMore && before.voter(survivor.id).isPresent())
+                .filter(survivor -> !survivor.mayHaveLostLogTail
+                        && before.voter(survivor.id).isPresent())
                 .count();
         if (left.size() >= before.majority() && whole >= before.majority()) {
             return new Rejected(left.size() + " of " + before.voters().size()

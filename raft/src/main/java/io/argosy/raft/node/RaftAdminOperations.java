@@ -117,7 +117,7 @@ final class RaftAdminOperations implements AdminOperations {
                 new RaftMember(id, found.member().storeUuid(), peerAddress, services, RaftMember.PRIORITY_DEFAULT);
         CompletableFuture<Void> adopted = group.isPresent()
                 ? CompletableFuture.completedFuture(null)
-                : transport.adoptGroup(id, config.groupName(), founding);
+                : transport.requestPeerToJoinGroup(id, config.groupName(), founding);
         return adopted.thenCompose(done -> changeMembership(new MembershipChange.AddLearner(member)));
     }
 

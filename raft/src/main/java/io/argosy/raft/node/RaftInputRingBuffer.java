@@ -70,9 +70,9 @@ final class RaftInputRingBuffer {
     private final long[] buffer = new long[CAPACITY * LONGS_PER_INPUT];
     private long count;
 
-    void input(RaftLoopEvent input, long nowNanos) {
+    void recordInput(RaftLoopEvent input, long nowNanos) {
         if (input instanceof RaftLoopEvent.MessageReceived received) {
-            message(received.from().value(), received.message(), nowNanos);
+            recordMessage(received.from().value(), received.message(), nowNanos);
         } else if (input instanceof RaftProposal proposal) {
             append(Kind.PROPOSAL, 0, nowNanos, proposal.sizeBytes);
         } else if (input instanceof RaftLoopEvent.ReadIndexRequested) {
@@ -105,7 +105,7 @@ final class RaftInputRingBuffer {
         append(Kind.ROLE, 0, nowNanos);
     }
 
-    private void message(int from, RaftMessage message, long nowNanos) {
+    private void recordMessage(int from, RaftMessage message, long nowNanos) {
         if (message instanceof AppendRequest m) {
             int entries = m.entries().size();
             setValues(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
@@ -114,14 +114,20 @@ final class RaftInputRingBuffer {
             setValues(m.term(), toBit(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
             append(Kind.APPEND_RESPONSE, from, nowNanos);
         } else if (message instanceof Heartbeat m) {
-            setValues(m.term(), m.commitIndex(), m.readRound(), m.session(), m.hashWindowEnd(), m.windowHash());
+            setValues(
+                    m.term(),
+                    m.commitIndex(),
+                    m.readRound(),
+                    m.session(),
+                    m.appliedHashEndIndex(),
+                    m.appliedEntriesHash());
             append(Kind.HEARTBEAT, from, nowNanos);
         } else if (message instanceof HeartbeatResponse m) {
             long diskSlow = toBit(m.diskSlow());
-            setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.completeFromIndex());
+            setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.logCompleteFromIndex());
             append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
         } else if (message instanceof VoteRequest m) {
-            long reason = m.transfer() ? 1 : m.leaderLost() ? 2 : 0;
+            long reason = m.leadershipTransfer() ? 1 : m.leaderLost() ? 2 : 0;
             setValues(m.term(), m.lastIndex(), m.lastTerm(), toBit(m.preVote()), reason, toBit(m.backfilling()));
             append(Kind.VOTE_REQUEST, from, nowNanos);
         } else if (message instanceof VoteResponse m) {
@@ -180,7 +186,7 @@ final class RaftInputRingBuffer {
      *
      * @param nowNanos the time to which the printed timestamps are relative
      */
-    String lines(long nowNanos) {
+    String formatRecordedInputs(long nowNanos) {
         StringBuilder out = new StringBuilder();
         for (long i = Math.max(0, count - CAPACITY); i < count; i++) {
             int at = (int) (i % CAPACITY) * LONGS_PER_INPUT;

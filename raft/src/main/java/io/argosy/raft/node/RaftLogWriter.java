@@ -42,18 +42,18 @@ final class RaftLogWriter implements SteppedWorker {
     private static final Logger log = LoggerFactory.getLogger(RaftLogWriter.class);
 
     private static final long BATCH_BYTES_MAX = 4 << 20;
-    private static final long ASYNC_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long BACKGROUND_FSYNC_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /**
      * With asynchronous flush, an fsync normally runs every 100 ms. It runs earlier once this many bytes are unsynced,
      * because one large fsync would stall the following writes.
      */
-    private static final long ASYNC_SYNC_BYTES = 4 << 20;
+    private static final long BACKGROUND_FSYNC_THRESHOLD_BYTES = 4 << 20;
 
     private static final long SPACE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long SLOW_LINE_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long RESERVE_BYTES_MIN = 1 << 20;
-    private static final long RESERVE_BYTES_MAX = 64 << 20;
+    private static final long SLOW_IO_WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long DISK_HEADROOM_BYTES_MIN = 1 << 20;
+    private static final long DISK_HEADROOM_BYTES_MAX = 64 << 20;
 
     private final RaftConfig config;
     private final Disk disk;
@@ -61,7 +61,7 @@ final class RaftLogWriter implements SteppedWorker {
     private final RaftLog raftLog;
     private final PeerTransport transport;
     private final LongSupplier nanoClock;
-    private final WriterListener events;
+    private final WriterListener listener;
     private final WakeupSignal wake;
     private final Queue<WriterTask> queue = new MpscUnboundedArrayQueue<>(256);
     /** Tasks that were taken from the queue and are not done yet. */
@@ -79,20 +79,20 @@ final class RaftLogWriter implements SteppedWorker {
     private long batchBytes;
 
     private final AtomicLong queuedBytes = new AtomicLong();
-    private volatile long maxBytes;
-    private final long reserveBytes;
+    private volatile long logSizeLimitBytes;
+    private final long diskHeadroomBytes;
     private final long slowThresholdNanos;
 
     private volatile long persistedSequence;
     /** The start time of the running write or fsync, or 0 if there is none. A clock value of 0 is stored as 1. */
-    private volatile long ioSinceNanos;
+    private volatile long currentIoStartNanos;
 
     private final AtomicLong writableBytes = new AtomicLong();
     /**
      * How many bytes a command that frees disk space may write beyond the normal limit, {@code writableBytes}. Without
      * this allowance, a full log would reject the very command that trims the log.
      */
-    private volatile long overdraftBytes;
+    private volatile long extraBytesForCleanupCommands;
 
     private volatile boolean diskFull;
     private volatile boolean draining;
@@ -113,7 +113,7 @@ final class RaftLogWriter implements SteppedWorker {
     private long nextSyncNanos;
     private long nextSpaceCheckNanos;
     private long slowestIoNanos;
-    private long nextSlowLineNanos;
+    private long nextSlowIoWarningNanos;
 
     /** Callbacks to the event loop, invoked on the writer thread. */
     interface WriterListener {
@@ -148,7 +148,7 @@ final class RaftLogWriter implements SteppedWorker {
             ReplicaStore store,
             PeerTransport transport,
             LongSupplier nanoClock,
-            WriterListener events,
+            WriterListener listener,
             WakeupSignal wake)
             throws IOException {
         this.wake = wake;
@@ -159,11 +159,11 @@ final class RaftLogWriter implements SteppedWorker {
         this.transport = transport;
         this.nanoClock = nanoClock;
         this.slowThresholdNanos = config.timing().electionMin().toNanos() / 2;
-        this.nextSlowLineNanos = nanoClock.getAsLong();
-        this.events = events;
+        this.nextSlowIoWarningNanos = nanoClock.getAsLong();
+        this.listener = listener;
         long usable = disk.usableBytes(config.dataDir());
-        limit(config.storage().maxBytes());
-        this.reserveBytes = Math.max(RESERVE_BYTES_MIN, Math.min(RESERVE_BYTES_MAX, usable / 16));
+        setLogSizeLimit(config.storage().maxBytes());
+        this.diskHeadroomBytes = Math.max(DISK_HEADROOM_BYTES_MIN, Math.min(DISK_HEADROOM_BYTES_MAX, usable / 16));
         checkSpace();
     }
 
@@ -183,8 +183,8 @@ final class RaftLogWriter implements SteppedWorker {
      * Sets the maximum log size, or removes the limit if the argument is 0. The change takes effect when the writer
      * next recomputes the available disk space.
      */
-    void limit(long logBytesMax) {
-        maxBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
+    void setLogSizeLimit(long logBytesMax) {
+        logSizeLimitBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
     }
 
     /** Sets whether entries are acknowledged before they are fsynced, from the next batch of writes on. */
@@ -225,13 +225,13 @@ final class RaftLogWriter implements SteppedWorker {
 
     /** Returns the age of the oldest unfinished write or fsync, or 0 if there is none. */
     long oldestPendingNanos(long nowNanos) {
-        long since = ioSinceNanos;
+        long since = currentIoStartNanos;
         return since == 0 ? 0 : Math.max(0, nowNanos - since);
     }
 
     /** Returns the reason for rejecting a proposal of this size, or empty if there is enough disk space for it. */
-    Optional<String> rejection(long proposedBytes) {
-        return rejection(proposedBytes, false);
+    Optional<String> proposalRejectionReason(long proposedBytes) {
+        return proposalRejectionReason(proposedBytes, false);
     }
 
     /**
@@ -240,11 +240,11 @@ final class RaftLogWriter implements SteppedWorker {
      *
      * @param makesRoom the result of {@link io.argosy.raft.StateMachine#freesSpace} for the command
      */
-    Optional<String> rejection(long proposedBytes, boolean makesRoom) {
+    Optional<String> proposalRejectionReason(long proposedBytes, boolean makesRoom) {
         if (diskFull) {
             return Optional.of("disk full: the log cannot be written");
         }
-        long writable = writableBytes.get() - queuedBytes.get() + (makesRoom ? overdraftBytes : 0);
+        long writable = writableBytes.get() - queuedBytes.get() + (makesRoom ? extraBytesForCleanupCommands : 0);
         return proposedBytes <= writable
                 ? Optional.empty()
                 : Optional.of("disk full: " + Math.max(0, writable) + " bytes may still be written to the log");
@@ -252,7 +252,7 @@ final class RaftLogWriter implements SteppedWorker {
 
     /** Returns whether the log has too little space left for a maximum-size append request (R35). */
     boolean isFull() {
-        return rejection(config.limits().batchBytesMax()).isPresent();
+        return proposalRejectionReason(config.limits().batchBytesMax()).isPresent();
     }
 
     /** Stops the writer once all queued tasks are done. */
@@ -272,7 +272,7 @@ final class RaftLogWriter implements SteppedWorker {
     @Override
     public long step() {
         if (stopped) {
-            return ENDED;
+            return WORKER_STOPPED;
         }
         if (selectWork()) {
             return performWork();
@@ -282,7 +282,7 @@ final class RaftLogWriter implements SteppedWorker {
             while (!writes.isEmpty() && !stopped) {
                 performWrites();
             }
-            return ENDED;
+            return WORKER_STOPPED;
         }
         long now = nanoClock.getAsLong();
         if (syncIsDue(now)) {
@@ -326,7 +326,7 @@ final class RaftLogWriter implements SteppedWorker {
      */
     long performWork() {
         if (!performWrites()) {
-            return stopped ? ENDED : DISK_FULL_RETRY_NANOS;
+            return stopped ? WORKER_STOPPED : DISK_FULL_RETRY_NANOS;
         }
         WriterTask task = nextTask;
         nextTask = null;
@@ -337,7 +337,7 @@ final class RaftLogWriter implements SteppedWorker {
         } else if (task instanceof WriterTask.Trim trim) {
             disk(() -> raftLog.trim(trim.upToIndex));
             disk(this::checkSpace);
-            events.onTrimmed();
+            listener.onTrimmed();
         } else if (task instanceof WriterTask.StoreChange change) {
             disk(change.action);
             disk(this::checkSpace);
@@ -385,7 +385,7 @@ final class RaftLogWriter implements SteppedWorker {
                 writes.add(raftLog::sync);
             } else {
                 if (unsyncedBytes == 0) {
-                    nextSyncNanos = nanoClock.getAsLong() + ASYNC_SYNC_NANOS;
+                    nextSyncNanos = nanoClock.getAsLong() + BACKGROUND_FSYNC_INTERVAL_NANOS;
                 }
                 unsyncedBytes += batchBytes;
             }
@@ -403,13 +403,13 @@ final class RaftLogWriter implements SteppedWorker {
                 transport.send(outbound.to(), outbound.message());
             }
         }
-        events.onPersisted();
+        listener.onPersisted();
         requests = List.of();
         long now = nanoClock.getAsLong();
         if (syncIsDue(now)) {
             sync();
         }
-        if (now - nextSpaceCheckNanos >= 0 || writableBytes.get() < RESERVE_BYTES_MAX) {
+        if (now - nextSpaceCheckNanos >= 0 || writableBytes.get() < DISK_HEADROOM_BYTES_MAX) {
             disk(this::checkSpace);
         }
     }
@@ -447,13 +447,13 @@ final class RaftLogWriter implements SteppedWorker {
         while (!stopped) {
             DiskAction write = writes.peek();
             if (write == null) {
-                ioSinceNanos = 0;
+                currentIoStartNanos = 0;
                 return true;
             }
             try {
                 // When a write is retried on a full disk, keep the start time of the first attempt, so that the disk is
                 // reported as stalled.
-                long begun = diskFull ? ioSinceNanos : onIoStart();
+                long begun = diskFull ? currentIoStartNanos : onIoStart();
                 write.run();
                 onIoEnd(begun);
                 writes.remove();
@@ -505,11 +505,11 @@ final class RaftLogWriter implements SteppedWorker {
         }
         dequeuedTasks.clear();
         for (WriterTask task : waiting) {
-            dequeuedTasks.add(task instanceof WriterTask.Write write ? withVotesReleased(write) : task);
+            dequeuedTasks.add(task instanceof WriterTask.Write write ? saveHardStateAndSendVotes(write) : task);
         }
     }
 
-    private WriterTask.Write withVotesReleased(WriterTask.Write write) {
+    private WriterTask.Write saveHardStateAndSendVotes(WriterTask.Write write) {
         PersistRequest request = write.request;
         try {
             if (request.hardState().isPresent()) {
@@ -545,9 +545,9 @@ final class RaftLogWriter implements SteppedWorker {
         try {
             store.joinGroup(adopt.groupName, adopt.membership, adopt.recoveryEpoch);
             onIoEnd(begun);
-            events.onJoined(adopt.membership, adopt.response);
+            listener.onJoined(adopt.membership, adopt.response);
         } catch (IllegalStateException | DiskFullException e) {
-            ioSinceNanos = 0;
+            currentIoStartNanos = 0;
             adopt.response.completeExceptionally(e);
         } catch (IOException e) {
             adopt.response.completeExceptionally(e);
@@ -556,7 +556,8 @@ final class RaftLogWriter implements SteppedWorker {
     }
 
     private boolean syncIsDue(long nowNanos) {
-        return unsyncedBytes >= ASYNC_SYNC_BYTES || (unsyncedBytes > 0 && nowNanos - nextSyncNanos >= 0);
+        return unsyncedBytes >= BACKGROUND_FSYNC_THRESHOLD_BYTES
+                || (unsyncedBytes > 0 && nowNanos - nextSyncNanos >= 0);
     }
 
     private void sync() {
@@ -568,21 +569,21 @@ final class RaftLogWriter implements SteppedWorker {
 
     private long onIoStart() {
         long now = nanoClock.getAsLong();
-        ioSinceNanos = now == 0 ? 1 : now;
+        currentIoStartNanos = now == 0 ? 1 : now;
         return now;
     }
 
     private void onIoEnd(long startNanos) {
-        ioSinceNanos = 0;
+        currentIoStartNanos = 0;
         long now = nanoClock.getAsLong();
         slowestIoNanos = Math.max(slowestIoNanos, now - startNanos);
-        if (slowestIoNanos > slowThresholdNanos && now - nextSlowLineNanos >= 0) {
+        if (slowestIoNanos > slowThresholdNanos && now - nextSlowIoWarningNanos >= 0) {
             log.warn(
                     "slow disk: a write or fsync took longer than half an election timeout slowestMillis={} directory={}",
                     TimeUnit.NANOSECONDS.toMillis(slowestIoNanos),
                     config.dataDir());
             slowestIoNanos = 0;
-            nextSlowLineNanos = now + SLOW_LINE_NANOS;
+            nextSlowIoWarningNanos = now + SLOW_IO_WARNING_INTERVAL_NANOS;
         } else if (slowestIoNanos <= slowThresholdNanos) {
             slowestIoNanos = 0;
         }
@@ -592,13 +593,13 @@ final class RaftLogWriter implements SteppedWorker {
         nextSpaceCheckNanos = nanoClock.getAsLong() + SPACE_CHECK_NANOS;
         long logBytes = raftLog.sizeBytes();
         long free = disk.usableBytes(config.dataDir());
-        if (free - reserveBytes < RESERVE_BYTES_MAX && raftLog.deleteSpareSegments()) {
+        if (free - diskHeadroomBytes < DISK_HEADROOM_BYTES_MAX && raftLog.deleteSpareSegments()) {
             free = disk.usableBytes(config.dataDir());
         }
-        long writable = Math.min(maxBytes - logBytes, free - reserveBytes);
+        long writable = Math.min(logSizeLimitBytes - logBytes, free - diskHeadroomBytes);
         writableBytes.set(writable);
-        overdraftBytes = Math.min(
-                2 * config.storage().segmentBytes() + LogEntry.PAYLOAD_BYTES_MAX, free - reserveBytes - writable);
+        extraBytesForCleanupCommands = Math.min(
+                2 * config.storage().segmentBytes() + LogEntry.PAYLOAD_BYTES_MAX, free - diskHeadroomBytes - writable);
     }
 
     private void disk(DiskAction action) {

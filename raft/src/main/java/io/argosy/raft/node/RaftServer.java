@@ -39,8 +39,8 @@ public final class RaftServer implements RaftNode {
 
     private static final String WRITER_THREAD = "log-writer";
     private static final String APPLIER_THREAD = "applier";
-    private static final String BULK_THREAD = "bulk";
-    private static final long JOIN_MILLIS = 10_000;
+    private static final String BULK_TRANSFER_THREAD = "bulk";
+    private static final long THREAD_JOIN_TIMEOUT_MILLIS = 10_000;
     private static final long HALT_DELAY_MILLIS = 5_000;
 
     private final RaftConfig config;
@@ -52,7 +52,7 @@ public final class RaftServer implements RaftNode {
     private final CallerRunsWorker loop;
     private final WorkerThreadSignal writerSignal = new WorkerThreadSignal();
     private final WorkerThreadSignal applierSignal = new WorkerThreadSignal();
-    private final WorkerThreadSignal bulkSignal = new WorkerThreadSignal();
+    private final WorkerThreadSignal bulkTransferSignal = new WorkerThreadSignal();
     private final ReplicaEventLoop replica;
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -109,7 +109,8 @@ public final class RaftServer implements RaftNode {
                 Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
         this.loop = new CallerRunsWorker(
                 loopSignal, environment.nanoClock(), config.timing().tick().toNanos());
-        var lanes = new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readExecutor);
+        var lanes =
+                new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkTransferSignal, readExecutor);
         this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, environment, lanes);
     }
 
@@ -117,7 +118,7 @@ public final class RaftServer implements RaftNode {
         replica.start();
         start(WRITER_THREAD, writerSignal, replica.writer());
         start(APPLIER_THREAD, applierSignal, replica.applier());
-        start(BULK_THREAD, bulkSignal, replica.bulk());
+        start(BULK_TRANSFER_THREAD, bulkTransferSignal, replica.bulk());
         loop.setWorker(replica);
         start(ReplicaEventLoop.LOOP_THREAD, loopSignal, loop);
     }
@@ -125,7 +126,7 @@ public final class RaftServer implements RaftNode {
     private void start(String name, WorkerThreadSignal signal, SteppedWorker lane) {
         Thread thread = thread(name, () -> {
             try {
-                signal.run(lane);
+                signal.runWorker(lane);
             } catch (Throwable e) {
                 if (closeTimedOut) {
                     log.debug("a thread ended after the replica was closed thread={}", name, e);
@@ -151,7 +152,7 @@ public final class RaftServer implements RaftNode {
             try {
                 thread.join(HALT_DELAY_MILLIS);
                 if (thread.isAlive()) {
-                    environment.fatalErrors().failed(FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
+                    environment.fatalErrors().onFatalError(FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -249,11 +250,11 @@ public final class RaftServer implements RaftNode {
      * Makes this replica avoid leadership for the given time, regardless of its priority; zero cancels that. It still
      * votes, and becomes the leader if no other replica can.
      */
-    public void drain(Duration time) {
-        replica.drain(time.toNanos());
+    public void avoidLeadershipFor(Duration time) {
+        replica.avoidLeadershipFor(time.toNanos());
     }
 
-    /** Returns how much longer this replica avoids leadership because of {@link #drain}, or zero if it does not. */
+    /** Returns how much longer this replica avoids leadership because of {@link #avoidLeadershipFor}, or zero if it does not. */
     public Duration remainingDrainTime() {
         return Duration.ofNanos(
                 replica.remainingDrainNanos(environment.nanoClock().getAsLong()));
@@ -261,7 +262,7 @@ public final class RaftServer implements RaftNode {
 
     /** Changes {@link RaftConfig.StorageConfig#maxBytes()}. The change takes effect within a second. */
     public void setLogSizeLimit(long maxBytes) {
-        replica.writer().limit(maxBytes);
+        replica.writer().setLogSizeLimit(maxBytes);
     }
 
     /** Stops the replica abruptly, so that its peers see a crash. {@link #close} then frees its resources. */
@@ -273,7 +274,7 @@ public final class RaftServer implements RaftNode {
 
     @Override
     public void close() {
-        close(JOIN_MILLIS);
+        close(THREAD_JOIN_TIMEOUT_MILLIS);
     }
 
     /** Closes the replica, waiting at most the given time for the committed entries to be applied. */
@@ -282,14 +283,14 @@ public final class RaftServer implements RaftNode {
             return;
         }
         if (!killed) {
-            handOver();
+            transferLeadershipBeforeStop();
         }
         replica.stepDownAndStop();
-        boolean ended = joinThreads(ReplicaEventLoop.LOOP_THREAD, JOIN_MILLIS);
+        boolean ended = joinThreads(ReplicaEventLoop.LOOP_THREAD, THREAD_JOIN_TIMEOUT_MILLIS);
         replica.bulk().stop();
-        ended &= joinThreads(BULK_THREAD, JOIN_MILLIS);
+        ended &= joinThreads(BULK_TRANSFER_THREAD, THREAD_JOIN_TIMEOUT_MILLIS);
         replica.writer().drainAndStop();
-        ended &= joinThreads(WRITER_THREAD, JOIN_MILLIS);
+        ended &= joinThreads(WRITER_THREAD, THREAD_JOIN_TIMEOUT_MILLIS);
         replica.applier().drainAndStop();
         ended &= joinThreads(APPLIER_THREAD, applierMillis);
         readExecutor.shutdown();
@@ -316,7 +317,7 @@ public final class RaftServer implements RaftNode {
      * Transfers leadership to the best eligible voter before a planned stop, if this replica is the leader. Returns
      * when the transfer has succeeded or failed.
      */
-    public void handOver() {
+    public void transferLeadershipBeforeStop() {
         if (!replica.status().isLeader() || replica.status().peers().isEmpty()) {
             return;
         }

@@ -80,9 +80,9 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private static final int INBOX_PROPOSALS_MAX = 1 << 16;
     private static final int INBOX_MESSAGES_MAX = 1 << 16;
-    private static final int TURN_INPUTS_MAX = 4096;
+    private static final int INPUTS_PER_STEP_MAX = 4096;
     private static final int MESSAGE_OVERHEAD_BYTES = 64;
-    private static final long SYNC_CHECK_MILLIS = 100;
+    private static final long FSYNC_POLL_MILLIS = 100;
 
     private final RaftConfig config;
     private final ReplicaId self;
@@ -92,7 +92,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final PeerTransport transport;
     private final RaftEnvironment environment;
     private final long tickNanos;
-    private final long restNanosMax;
+    private final long idleNanosMax;
     private final long electionMinNanos;
 
     private final RaftCore core;
@@ -126,7 +126,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private long appliedIndex;
     private long nextTickNanos;
     private final RecentMaximum longestWrite;
-    /** How late the ticks were. A JVM pause delays them, and so does an idle loop, by up to {@link #restNanosMax}. */
+    /** How late the ticks were. A JVM pause delays them, and so does an idle loop, by up to {@link #idleNanosMax}. */
     private final RecentMaximum longestPause;
 
     private boolean stopping;
@@ -141,17 +141,17 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Whether the state machine has lost data that the log can no longer replay. No entries are then applied until a
      * snapshot has replaced the state.
      */
-    private volatile boolean stateLost;
+    private volatile boolean stateMachineDataLost;
     /** A downloaded snapshot that cannot be installed until a pending write of the term and vote file is durable. */
     private Optional<SnapshotManifest> deferredSnapshot = Optional.empty();
     /** Whether the log on disk has been trimmed, but {@code RaftCore} has not been told yet. */
-    private boolean trimUnreported;
+    private boolean trimNotificationPending;
 
-    private volatile CoreSnapshot view;
+    private volatile CoreSnapshot coreSnapshot;
     private volatile Optional<Membership> membership;
     private volatile boolean voter;
     private volatile boolean rejectsWrites;
-    private volatile OptionalLong drainedUntilNanos = OptionalLong.empty();
+    private volatile OptionalLong avoidLeadershipUntilNanos = OptionalLong.empty();
     private volatile boolean closing;
     private volatile boolean loopEnded;
     private volatile Optional<String> failure = Optional.empty();
@@ -175,7 +175,11 @@ final class ReplicaEventLoop implements SteppedWorker {
      * @param readExecutor the executor for disk reads, which may reject tasks
      */
     record WorkerSignals(
-            WakeupSignal loop, WakeupSignal writer, WakeupSignal applier, WakeupSignal bulk, Executor readExecutor) {}
+            WakeupSignal loop,
+            WakeupSignal writer,
+            WakeupSignal applier,
+            WakeupSignal bulkTransfer,
+            Executor readExecutor) {}
 
     /**
      * Restores the replica from its store.
@@ -207,17 +211,17 @@ final class ReplicaEventLoop implements SteppedWorker {
         this.tickNanos = timing.tick().toNanos();
         // Limit how long the idle event loop sleeps. RaftCore would mistake a long gap between its inputs for a freeze
         // of the whole process, such as a GC pause.
-        this.restNanosMax =
+        this.idleNanosMax =
                 Math.min(2 * timing.heartbeat().toNanos(), timing.electionMin().toNanos() / 4);
         this.electionMinNanos = timing.electionMin().toNanos();
         this.inboxMessageBytesMax = 4L
-                * (limits.windowBytes() + (long) limits.batchBytesMax())
+                * (limits.inflightBytesMax() + (long) limits.batchBytesMax())
                 * config.peers().size();
-        finishInstallation();
+        finishInterruptedSnapshotInstall();
         long durablyApplied = stateMachine.durableAppliedIndex();
         // If the log no longer has the entries that the state machine must apply next, the state machine has lost data
         // and needs a snapshot.
-        this.stateLost = durablyApplied < raftLog.firstIndex() - 1;
+        this.stateMachineDataLost = durablyApplied < raftLog.firstIndex() - 1;
         RestoredRaftState restored = store.restoredState(Math.max(durablyApplied, raftLog.firstIndex() - 1));
         this.highestLogEnd = restored.hardState().highestLogEnd();
         this.membership = restored.membership().map(IndexedMembership::membership);
@@ -231,11 +235,11 @@ final class ReplicaEventLoop implements SteppedWorker {
                         timing.electionMin().toNanos(),
                         timing.electionMax().toNanos(),
                         limits.batchBytesMax(),
-                        limits.windowBytes(),
+                        limits.inflightBytesMax(),
                         limits.uncommittedBytesMax(),
                         // RaftCore needs to keep only a few entries in memory, because LogTailCache holds the same
                         // entries and also older ones.
-                        Math.min(limits.tailCacheBytes(), limits.windowBytes())),
+                        Math.min(limits.tailCacheBytes(), limits.inflightBytesMax())),
                 restored,
                 environment.random(),
                 now);
@@ -278,11 +282,11 @@ final class ReplicaEventLoop implements SteppedWorker {
                 manifest -> enqueue(new RaftLoopEvent.SnapshotComplete(manifest)),
                 new FetcherCallbacks(),
                 this::onCorruption,
-                lanes.bulk());
-        this.view = captureView();
+                lanes.bulkTransfer());
+        this.coreSnapshot = captureCoreSnapshot();
         core.onCorruption(corruptRanges());
-        reportLogRange();
-        if (stateLost) {
+        notifyCoreOfLogRange();
+        if (stateMachineDataLost) {
             log.error(
                     "the state is lost, it ends at entry {} and the log begins at {}: waiting for a snapshot from the"
                             + " leader replica={}",
@@ -297,7 +301,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Reports to {@code RaftCore} the index from which the local log has no trimmed or corrupt entries, and the lowest
      * index that the state machine still needs to read (D2).
      */
-    private void reportLogRange() {
+    private void notifyCoreOfLogRange() {
         long completeFrom = raftLog.firstIndex();
         for (RaftStatus.CorruptRange damage : raftLog.corruptRanges()) {
             completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
@@ -322,7 +326,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final class FetcherCallbacks implements MissingLogFetcher.ReplicaCallbacks {
         @Override
         public List<ReplicaId> peers() {
-            Optional<ReplicaId> leader = view.leader();
+            Optional<ReplicaId> leader = coreSnapshot.leader();
             Comparator<ReplicaId> leaderFirst = Comparator.comparing(id -> !leader.equals(Optional.of(id)));
             return membership.stream()
                     .flatMap(group -> group.members().stream())
@@ -339,7 +343,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
         @Override
         public long firstNeededIndex() {
-            return stateLost ? Long.MAX_VALUE : stateMachine.firstNeededIndex();
+            return stateMachineDataLost ? Long.MAX_VALUE : stateMachine.firstNeededIndex();
         }
 
         @Override
@@ -372,7 +376,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Completes a snapshot installation that a crash interrupted, by restoring the state machine from the snapshot. The
      * log was already adjusted to the snapshot when the store was opened.
      */
-    private void finishInstallation() throws IOException {
+    private void finishInterruptedSnapshotInstall() throws IOException {
         if (store.publishedSnapshot().isPresent()) {
             stateMachine.restore(store.snapshotDirectory());
             store.discardSnapshot();
@@ -385,7 +389,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** Starts the network transport to the peers. The event loop and its workers may start running after this call. */
     void start() {
         transport.start(new TransportListener());
-        bulk.checkLog();
+        bulk.scheduleLogRepairCheck();
         membership.ifPresent(transport::joinGroup);
         if (membership.isEmpty()) {
             log.info(
@@ -428,13 +432,13 @@ final class ReplicaEventLoop implements SteppedWorker {
             throw new IllegalArgumentException(
                     "payload of " + bytes + " bytes, at most " + LogEntry.PAYLOAD_BYTES_MAX + " are allowed");
         }
-        CoreSnapshot seen = view;
+        CoreSnapshot seen = coreSnapshot;
         if (closing || failed.get() || seen.role() != RaftRole.LEADER) {
             listener.accept(new ProposeResult.NotLeader(seen.leader().filter(l -> !l.equals(self))));
             return;
         }
         Optional<String> full = stateMachine.hasSpace()
-                ? writer.rejection(
+                ? writer.proposalRejectionReason(
                         LogEntry.HEADER_BYTES + bytes + inboxProposalBytes.get(), stateMachine.freesSpace(payload))
                 : Optional.of("disk full: the state cannot be written");
         if (full.isPresent()) {
@@ -455,13 +459,13 @@ final class ReplicaEventLoop implements SteppedWorker {
         rejectsWrites = rejects;
     }
 
-    void drain(long forNanos) {
-        drainedUntilNanos = OptionalLong.of(environment.nanoClock().getAsLong() + forNanos);
+    void avoidLeadershipFor(long forNanos) {
+        avoidLeadershipUntilNanos = OptionalLong.of(environment.nanoClock().getAsLong() + forNanos);
     }
 
     /** Returns how much longer this replica avoids leadership on an operator's request, or 0 if it does not. */
     long remainingDrainNanos(long nowNanos) {
-        return Math.max(0, drainedUntilNanos.orElse(nowNanos) - nowNanos);
+        return Math.max(0, avoidLeadershipUntilNanos.orElse(nowNanos) - nowNanos);
     }
 
     CompletableFuture<Long> readIndex() {
@@ -471,7 +475,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     RaftStatus status() {
-        CoreSnapshot seen = view;
+        CoreSnapshot seen = coreSnapshot;
         Optional<Membership> group = membership;
         return new RaftStatus(
                 self,
@@ -489,7 +493,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 seen.commitIndex(),
                 applier.appliedIndex(),
                 raftLog.sizeBytes(),
-                raftLog.spareBytes(),
+                raftLog.spareSegmentBytes(),
                 seen.peers(),
                 raftLog.corruptRanges(),
                 writer.oldestPendingNanos(environment.nanoClock().getAsLong()) > electionMinNanos,
@@ -504,7 +508,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     CompletableFuture<Void> finishBootstrap(ReplicaId source) {
-        return bootstrapper.finishFromPeer(source);
+        return bootstrapper.finishBootstrapFromPeer(source);
     }
 
     AdminOperations operations() {
@@ -541,7 +545,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private long trimmableIndex() {
-        return Math.min(stateMachine.durableAppliedIndex(), pinnedIndex());
+        return Math.min(stateMachine.durableAppliedIndex(), indexPinnedBySnapshot());
     }
 
     /**
@@ -549,8 +553,8 @@ final class ReplicaEventLoop implements SteppedWorker {
      * for a while after its download, but it no longer limits trims once every peer has the log up to its index
      * or is down. A peer that returns too late gets a new snapshot.
      */
-    private long pinnedIndex() {
-        long pinned = bulk.pinnedIndex();
+    private long indexPinnedBySnapshot() {
+        long pinned = bulk.indexPinnedBySnapshot();
         RaftStatus now = status();
         boolean passed = now.isLeader()
                 && now.peers().stream().allMatch(peer -> peer.unresponsive() || peer.matchIndex() > pinned);
@@ -607,7 +611,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public void onPeerReset(ReplicaId peer, long session) {
+        public void onPeerStreamOpened(ReplicaId peer, long session) {
             enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.RESET, session));
         }
 
@@ -617,7 +621,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public void onPeerLost(ReplicaId peer) {
+        public void onPeerProcessDied(ReplicaId peer) {
             enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.LOST, 0));
         }
 
@@ -633,7 +637,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public CompletableFuture<Void> adoptGroup(String groupName, Membership adopted, long recoveryEpoch) {
+        public CompletableFuture<Void> onJoinGroupRequest(String groupName, Membership adopted, long recoveryEpoch) {
             return joinGroup(groupName, adopted, recoveryEpoch);
         }
     }
@@ -667,39 +671,39 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (stopping || failed.get()) {
             loopEnded = true;
             rejectQueuedEvents();
-            return ENDED;
+            return WORKER_STOPPED;
         }
         long now = environment.nanoClock().getAsLong();
-        takeCompletions(now);
+        pollWriterAndApplierProgress(now);
         int taken = 0;
         for (RaftLoopEvent input = inbox.poll(); input != null; input = inbox.poll()) {
             // Report finished disk writes to RaftCore before each input. Otherwise a peer's response could be processed
             // before RaftCore learns of the local write that preceded the request.
-            takeCompletions(now);
-            inputs.input(input, now);
+            pollWriterAndApplierProgress(now);
+            inputs.recordInput(input, now);
             step(input, now);
-            if (++taken == TURN_INPUTS_MAX) {
+            if (++taken == INPUTS_PER_STEP_MAX) {
                 break;
             }
         }
         boolean ticked = now - nextTickNanos >= 0;
         if (ticked) {
-            reportLogRange();
+            notifyCoreOfLogRange();
             core.tick(now);
             long writeNanos = writer.oldestPendingNanos(now);
             longestWrite.record(writeNanos, now);
             longestPause.record(now - nextTickNanos, now);
             core.onDiskLatency(writeNanos, now);
-            core.setDiskFull(isOutOfSpace() || transport.hasWrongClock() || remainingDrainNanos(now) > 0);
+            core.setDiskFull(isOutOfSpace() || transport.isLocalClockSkewed() || remainingDrainNanos(now) > 0);
             evictOldEntries(now);
             nextTickNanos = now + tickNanos;
         }
         if (core.hasEffects()) {
             performEffects(core.takeEffects());
         }
-        requests.completeFinished(now);
+        requests.completeFinishedRequests(now);
         if (ticked) {
-            view = captureView();
+            coreSnapshot = captureCoreSnapshot();
         }
         return stopping || core.hasEffects()
                 ? 0
@@ -709,7 +713,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** Returns how long the event loop may sleep if no input arrives, because no Raft timer is due before then. */
     @Override
     public long idleNanos() {
-        return Math.min(core.idleNanos(), restNanosMax);
+        return Math.min(core.nanosUntilNextTimer(), idleNanosMax);
     }
 
     private void evictOldEntries(long now) {
@@ -718,7 +722,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         core.evictUpTo(old);
     }
 
-    private void takeCompletions(long now) {
+    private void pollWriterAndApplierProgress(long now) {
         long persisted = writer.persistedSequence();
         if (persisted != persistedSequence) {
             persistedSequence = persisted;
@@ -733,12 +737,15 @@ final class ReplicaEventLoop implements SteppedWorker {
             appliedIndex = applied;
             inputs.recordApplied(applied, now);
             core.onApplied(applied);
-            for (var window = applier.pollHashedWindow(); window.isPresent(); window = applier.pollHashedWindow()) {
-                core.onAppliedHash(window.get().endIndex(), window.get().hash());
+            for (var window = applier.pollAppliedEntriesHash();
+                    window.isPresent();
+                    window = applier.pollAppliedEntriesHash()) {
+                core.onAppliedEntriesHashed(
+                        window.get().endIndex(), window.get().hash());
             }
         }
-        if (trimUnreported) {
-            reportTrim();
+        if (trimNotificationPending) {
+            notifyCoreOfTrim();
         }
     }
 
@@ -757,9 +764,9 @@ final class ReplicaEventLoop implements SteppedWorker {
             core.requestRead(context);
         } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
             switch (peer.event()) {
-                case RESET -> core.onPeerReset(peer.peer(), peer.session());
+                case RESET -> core.onPeerStreamOpened(peer.peer(), peer.session());
                 case UNREACHABLE -> core.onPeerUnreachable(peer.peer());
-                case LOST -> core.onPeerLost(peer.peer(), now);
+                case LOST -> core.onPeerProcessDied(peer.peer(), now);
             }
         } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
             core.onLogRead(read.peer(), read.session(), read.entries());
@@ -799,8 +806,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             }
             adopted.response().complete(null);
         } else if (input instanceof RaftLoopEvent.Trimmed) {
-            reportTrim();
-            reportLogState();
+            notifyCoreOfTrim();
+            notifyCoreOfLogState();
         } else if (input instanceof RaftLoopEvent.DamageFound) {
             if (!raftLog.corruptRanges().isEmpty()) {
                 // Log only a summary, because RaftLog has already logged each corrupt range.
@@ -810,16 +817,16 @@ final class ReplicaEventLoop implements SteppedWorker {
                         self,
                         raftLog.corruptRanges().size());
             }
-            reportLogState();
-            bulk.checkLog();
+            notifyCoreOfLogState();
+            bulk.scheduleLogRepairCheck();
         } else if (input instanceof RaftLoopEvent.LogRepaired) {
-            core.onPrepended(raftLog.firstIndex(), raftLog.terms());
-            reportLogState();
+            core.onEntriesPrepended(raftLog.firstIndex(), raftLog.terms());
+            notifyCoreOfLogState();
             if (raftLog.corruptRanges().isEmpty()) {
                 log.info("the log is complete replica={} firstIndex={}", self, raftLog.firstIndex());
             }
         } else if (input instanceof RaftLoopEvent.Unrepairable found) {
-            requestSnapshotPast(found.entries());
+            requestSnapshotCovering(found.entries());
         } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
             maybeInstallSnapshot(complete.manifest());
         } else if (input instanceof RaftLoopEvent.StateRestored restored) {
@@ -830,7 +837,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             writer.submitStoreChange(
                     () -> {
                         if (restored.keepsLog()) {
-                            store.keepLog(manifest);
+                            store.recordSnapshotKeepingLog(manifest);
                         } else {
                             store.resetLog(manifest);
                         }
@@ -857,10 +864,10 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Tells the Raft core that the log on disk was trimmed. The report is postponed during a snapshot installation, and
      * until the core knows that all trimmed entries are applied.
      */
-    private void reportTrim() {
+    private void notifyCoreOfTrim() {
         long first = raftLog.firstIndex();
-        trimUnreported = core.isInstallingSnapshot() || first > appliedIndex + 1;
-        if (!trimUnreported) {
+        trimNotificationPending = core.isInstallingSnapshot() || first > appliedIndex + 1;
+        if (!trimNotificationPending) {
             core.onTrimmed(first);
         }
     }
@@ -870,11 +877,11 @@ final class ReplicaEventLoop implements SteppedWorker {
      * may run concurrently, so the corrupt ranges are read first and the terms and memberships second. In the opposite
      * order, a just-repaired entry could be reported as intact but with its outdated term or membership.
      */
-    private void reportLogState() {
+    private void notifyCoreOfLogState() {
         List<LostEntryRange> lost = corruptRanges();
-        core.onRepaired(raftLog.terms(), raftLog.memberships());
+        core.onLogRepaired(raftLog.terms(), raftLog.memberships());
         core.onCorruption(lost);
-        reportLogRange();
+        notifyCoreOfLogRange();
     }
 
     /**
@@ -883,7 +890,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * repaired only as a whole, so later corrupt entries in the range cannot be repaired either. They may block the
      * state machine even if the first entry is already applied.
      */
-    private void requestSnapshotPast(IndexRange entries) {
+    private void requestSnapshotCovering(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
         OptionalLong blocking = raftLog.corruptRanges().stream()
                 .filter(damage -> damage.toIndex() > appliedHere && damage.toIndex() >= entries.from())
@@ -923,19 +930,19 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void onSnapshotInstalled(SnapshotManifest manifest, boolean keepsLog) {
-        stateLost = false;
+        stateMachineDataLost = false;
         if (keepsLog) {
             core.onStateInstalled(manifest.index());
-            reportLogState();
+            notifyCoreOfLogState();
         } else {
             tail.resetAfter(manifest.index());
             core.onSnapshotInstalled(manifest.index(), manifest.term(), manifest.config());
         }
         applier.applyUpTo(manifest.index(), true);
-        reportLogRange();
+        notifyCoreOfLogRange();
         appliedIndex = manifest.index();
         bulk.onSnapshotInstalled();
-        view = captureView();
+        coreSnapshot = captureCoreSnapshot();
         log.info(
                 "a snapshot is installed, the log continues after it index={} term={} replica={}",
                 manifest.index(),
@@ -964,7 +971,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         for (OutboundMessage outbound : effects.immediateMessages()) {
             transport.send(outbound.to(), outbound.message());
         }
-        if (!stateLost) {
+        if (!stateMachineDataLost) {
             applier.applyUpTo(effects.commitIndex(), core.role() == RaftRole.LEADER);
         }
         for (RaftOutput.ReadReady ready : effects.readsReady()) {
@@ -1004,7 +1011,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void applyFlushMode(Membership inForce) {
-        writer.setAsyncFlush(inForce.isAsync());
+        writer.setAsyncFlush(inForce.usesAsyncFlush());
         if (!flushModeMismatch && inForce.flush() != config.storage().flush()) {
             flushModeMismatch = true;
             log.warn(
@@ -1018,13 +1025,13 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     /** Blocks until the log is fsynced or this replica stops. Must not be called from a worker thread. */
     void syncLog() {
-        if (membership.filter(Membership::isAsync).isEmpty()) {
+        if (membership.filter(Membership::usesAsyncFlush).isEmpty()) {
             return;
         }
         CountDownLatch synced = new CountDownLatch(1);
         writer.submitStoreChange(raftLog::sync, synced::countDown);
         try {
-            while (!synced.await(SYNC_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
+            while (!synced.await(FSYNC_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (failed.get() || closing) {
                     return; // No need to wait: shutdown fsyncs the log when it closes the store.
                 }
@@ -1082,8 +1089,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                 core.lastIndex(),
                 core.commitIndex(),
                 environment.nanoClock().getAsLong());
-        view = captureView();
-        stateMachine.roleChanged(change);
+        coreSnapshot = captureCoreSnapshot();
+        stateMachine.onRoleChanged(change);
     }
 
     /**
@@ -1113,7 +1120,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    private CoreSnapshot captureView() {
+    private CoreSnapshot captureCoreSnapshot() {
         return new CoreSnapshot(
                 core.role(),
                 core.term(),
@@ -1204,7 +1211,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         clearLeader();
         environment
                 .fatalErrors()
-                .failed(disk ? FatalErrorHandler.EXIT_DISK_FAILED : FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
+                .onFatalError(disk ? FatalErrorHandler.EXIT_DISK_FAILED : FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
         // Reached only in tests. In production, the failure hook has halted the process.
         stopWorkers();
     }
@@ -1218,15 +1225,15 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void clearLeader() {
-        view = new CoreSnapshot(
+        coreSnapshot = new CoreSnapshot(
                 RaftRole.FOLLOWER,
-                view.term(),
+                coreSnapshot.term(),
                 Optional.empty(),
-                view.lastIndex(),
-                view.durableIndex(),
-                view.commitIndex(),
+                coreSnapshot.lastIndex(),
+                coreSnapshot.durableIndex(),
+                coreSnapshot.commitIndex(),
                 Optional.empty(),
-                view.peers());
+                coreSnapshot.peers());
     }
 
     private void stopWorkers() {
@@ -1247,7 +1254,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                     + writer.persistedSequence() + " oldestPendingNanos=" + writer.oldestPendingNanos(now)
                     + "\napplier targetIndex=" + applier.targetIndex() + " appliedIndex=" + applier.appliedIndex()
                     + "\ninputs " + inputs.count() + "\n";
-            lines = inputs.lines(now);
+            lines = inputs.formatRecordedInputs(now);
         } catch (RuntimeException e) {
             state = "the state cannot be described: " + e;
             lines = "";

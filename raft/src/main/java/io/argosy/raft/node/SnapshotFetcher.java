@@ -40,7 +40,7 @@ final class SnapshotFetcher {
     private long snapshotId;
     private boolean awaitingResponse;
     private long attempt;
-    private long dueNanos;
+    private long nextStepNanos;
     private long lastProgressNanos;
     private volatile Optional<CatchUpProgress> progress = Optional.empty();
 
@@ -83,7 +83,7 @@ final class SnapshotFetcher {
         log.info("fetching a snapshot from={}", leader);
         phase = Phase.OPENING;
         source = Optional.of(leader);
-        dueNanos = nowNanos;
+        nextStepNanos = nowNanos;
         lastProgressNanos = nowNanos;
     }
 
@@ -97,19 +97,21 @@ final class SnapshotFetcher {
             discard();
             return Long.MAX_VALUE;
         }
-        long waitNanos = Math.max(dueNanos - nowNanos, rateLimiter.waitNanos(nowNanos));
+        long waitNanos = Math.max(nextStepNanos - nowNanos, rateLimiter.waitNanos(nowNanos));
         if (awaitingResponse || waitNanos > 0) {
             return awaitingResponse ? TIMEOUT_NANOS : waitNanos;
         }
         if (phase == Phase.OPENING) {
-            send(new BulkTransferMessages.OpenSnapshot(), response -> onOpened(response, fetchClient.nowNanos()));
+            send(
+                    new BulkTransferMessages.OpenSnapshot(),
+                    response -> onSnapshotOpened(response, fetchClient.nowNanos()));
         } else {
-            Optional<FileChunk> part = incoming.orElseThrow().nextChunk(BulkTransferMessages.PART_BYTES_MAX);
+            Optional<FileChunk> part = incoming.orElseThrow().nextChunk(BulkTransferMessages.CHUNK_BYTES_MAX);
             if (part.isPresent()) {
                 FileChunk wanted = part.get();
                 send(
                         new BulkTransferMessages.ReadSnapshot(
-                                snapshotId, wanted.file(), wanted.offset(), wanted.bytes()),
+                                snapshotId, wanted.fileIndex(), wanted.offset(), wanted.bytes()),
                         response -> onChunk(wanted, response, fetchClient.nowNanos()));
             } else {
                 verifySnapshot();
@@ -127,14 +129,14 @@ final class SnapshotFetcher {
             }
             awaitingResponse = false;
             if (response.isEmpty()) {
-                dueNanos = fetchClient.nowNanos() + RETRY_NANOS;
+                nextStepNanos = fetchClient.nowNanos() + RETRY_NANOS;
             } else {
                 receiver.receive(response.get());
             }
         });
     }
 
-    private void onOpened(BulkTransferMessages.Response response, long nowNanos) throws IOException {
+    private void onSnapshotOpened(BulkTransferMessages.Response response, long nowNanos) throws IOException {
         if (response instanceof BulkTransferMessages.OpenedSnapshot opened) {
             Optional<SnapshotManifest> manifest = SnapshotManifest.decode(opened.manifest());
             if (manifest.isPresent()) {
@@ -147,7 +149,7 @@ final class SnapshotFetcher {
             }
             log.warn("a snapshot's manifest cannot be read from={}", source);
         }
-        dueNanos = nowNanos + RETRY_NANOS;
+        nextStepNanos = nowNanos + RETRY_NANOS;
     }
 
     private void onChunk(FileChunk wanted, BulkTransferMessages.Response response, long nowNanos) throws IOException {
@@ -165,7 +167,7 @@ final class SnapshotFetcher {
             incoming.orElseThrow().close();
             phase = Phase.OPENING;
         }
-        dueNanos = nowNanos + RETRY_NANOS;
+        nextStepNanos = nowNanos + RETRY_NANOS;
     }
 
     private void verifySnapshot() throws IOException {

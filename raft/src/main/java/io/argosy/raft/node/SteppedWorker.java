@@ -8,12 +8,12 @@ package io.argosy.raft.node;
 interface SteppedWorker {
 
     /** Returned by {@link #step}, instead of a delay, when the worker has stopped and must not be called again. */
-    long ENDED = -1;
+    long WORKER_STOPPED = -1;
 
     /**
      * Performs the pending work. Blocks only on disk I/O.
      *
-     * @return 0 if there may be more work, {@link #ENDED} if the worker has stopped, or otherwise the nanoseconds until
+     * @return 0 if there may be more work, {@link #WORKER_STOPPED} if the worker has stopped, or otherwise the nanoseconds until
      *     the next step unless new work arrives earlier
      */
     long step();

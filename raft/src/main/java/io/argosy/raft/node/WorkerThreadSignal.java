@@ -35,9 +35,9 @@ final class WorkerThreadSignal implements SteppedWorker.WakeupSignal {
     }
 
     /** Runs the worker on the calling thread until it ends. The worker must be woken through this signal. */
-    void run(SteppedWorker lane) {
+    void runWorker(SteppedWorker lane) {
         BooleanSupplier hasWork = lane::hasWork;
-        for (long waitNanos = lane.step(); waitNanos != SteppedWorker.ENDED; waitNanos = lane.step()) {
+        for (long waitNanos = lane.step(); waitNanos != SteppedWorker.WORKER_STOPPED; waitNanos = lane.step()) {
             if (waitNanos > 0) {
                 await(hasWork, waitNanos);
             }

@@ -21,7 +21,7 @@ final class Checksums {
      * position. The seed ties a record to its location. The same bytes then fail verification anywhere else, such as in
      * a reused file or inside a message body. Leaves the buffer's position and limit unchanged.
      */
-    int seeded(long epoch, long position, ByteBuffer bytes, int from, int length) {
+    int seededCrc(long epoch, long position, ByteBuffer bytes, int from, int length) {
         crc.reset();
         seed.clear();
         seed.putLong(epoch).putLong(position).flip();

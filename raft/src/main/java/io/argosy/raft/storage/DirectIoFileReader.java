@@ -28,7 +28,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * page cache instead. Reading more than the region's size implies several readers, which benefit from caching. The
      * threshold is 25 % above that size, because a single reader's reads can overlap.
      */
-    private static final long COLD_BYTES = REGION_BYTES + REGION_BYTES / 4;
+    private static final long DIRECT_BYTES_PER_REGION_MAX = REGION_BYTES + REGION_BYTES / 4;
 
     /**
      * Reads below this size always use the page cache, because checking whether their data is cached costs too much.
@@ -64,7 +64,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * For each 16 MiB region of the file, the number of bytes left to read before choosing again between direct I/O and
      * the page cache. The sign gives the current choice: positive for direct I/O, negative for the page cache.
      */
-    private final Map<Long, Long> budgetsByRegion = new HashMap<>();
+    private final Map<Long, Long> bytesUntilCacheCheckByRegion = new HashMap<>();
 
     DirectIoFileReader(Path file, ThreadLocal<ByteBuffer> buffers, PageCacheProbe pageCache) throws IOException {
         this.buffers = buffers;
@@ -100,10 +100,10 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * caused disk I/O; such an isolated read triggers no readahead. Positions beyond the end of the file count as
      * uncached.
      */
-    static PageCacheProbe pageCacheOf(ReopeningReadChannel file) {
+    static PageCacheProbe pageCacheProbeOf(ReopeningReadChannel file) {
         return position -> {
-            long before = bytesFromDisks();
-            return file.read(ByteBuffer.allocate(1), position) > 0 && bytesFromDisks() == before;
+            long before = threadDiskReadBytes();
+            return file.read(ByteBuffer.allocate(1), position) > 0 && threadDiskReadBytes() == before;
         };
     }
 
@@ -111,7 +111,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * Returns the number of bytes that this thread has read from disks, according to Linux's I/O statistics. Returns 0
      * if those are unavailable, in which case all data appears to be in the page cache.
      */
-    private static long bytesFromDisks() throws IOException {
+    private static long threadDiskReadBytes() throws IOException {
         if (!Files.isReadable(THREAD_IO_STATS)) {
             return 0;
         }
@@ -131,17 +131,17 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
             return false;
         }
         long part = position / REGION_BYTES;
-        long budget = budgetsByRegion.getOrDefault(part, 0L);
+        long budget = bytesUntilCacheCheckByRegion.getOrDefault(part, 0L);
         if (budget == 0) {
             // Decide whether this 16 MiB region is cached by testing its last byte. Its first bytes may be cached only
             // because of readahead from the previous region.
-            budget = pageCache.isCached((part + 1) * REGION_BYTES - 1) ? -REGION_BYTES : COLD_BYTES;
+            budget = pageCache.isCached((part + 1) * REGION_BYTES - 1) ? -REGION_BYTES : DIRECT_BYTES_PER_REGION_MAX;
         }
         if (budget < 0) {
-            budgetsByRegion.put(part, Math.min(0, budget + bytes));
+            bytesUntilCacheCheckByRegion.put(part, Math.min(0, budget + bytes));
             return false;
         }
-        budgetsByRegion.put(part, budget > bytes ? budget - bytes : -REGION_BYTES);
+        bytesUntilCacheCheckByRegion.put(part, budget > bytes ? budget - bytes : -REGION_BYTES);
         return true;
     }
 

@@ -90,13 +90,13 @@ public interface Disk {
          *
          * @return the block size for {@link #writeDirect}, a power of two; empty if {@link #write} is to be used
          */
-        default OptionalInt directBlockBytes(long appendBytes) {
+        default OptionalInt directIoBlockBytes(long appendBytes) {
             return OptionalInt.empty();
         }
 
         /**
          * As {@link #write}, but bypasses the page cache if possible. The bytes are durable only after {@link #force}.
-         * The position, the length and the address of the direct buffer must be multiples of {@link #directBlockBytes}.
+         * The position, the length and the address of the direct buffer must be multiples of {@link #directIoBlockBytes}.
          * No other thread may write to the file meanwhile.
          */
         default void writeDirect(ByteBuffer blocks, long position) throws IOException {

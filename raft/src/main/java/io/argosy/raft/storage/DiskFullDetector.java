@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 final class DiskFullDetector {
 
-    private static final Path FULL_DEVICE = Path.of("/dev/full");
+    private static final Path DEV_FULL_PATH = Path.of("/dev/full");
     private static final int BLOCK_BYTES = 4096;
 
     /**
@@ -34,7 +34,8 @@ final class DiskFullDetector {
     }
 
     static DiskFullDetector ofThisSystem() {
-        return new DiskFullDetector(Files.isWritable(FULL_DEVICE) ? probeWriteError(FULL_DEVICE) : Optional.empty());
+        return new DiskFullDetector(
+                Files.isWritable(DEV_FULL_PATH) ? probeWriteError(DEV_FULL_PATH) : Optional.empty());
     }
 
     /**
@@ -47,14 +48,14 @@ final class DiskFullDetector {
             return true;
         }
         Optional<String> text = textOf(failure);
-        return text.isPresent() && (text.equals(diskFullMessage) || text.equals(failureOfOneMoreBlock(directory)));
+        return text.isPresent() && (text.equals(diskFullMessage) || text.equals(probeWriteErrorInDirectory(directory)));
     }
 
     /**
      * Creates a test file in the directory and writes one block to it. Returns the error text if only the write fails,
      * which indicates a full disk, and otherwise empty.
      */
-    private static Optional<String> failureOfOneMoreBlock(Path directory) {
+    private static Optional<String> probeWriteErrorInDirectory(Path directory) {
         Path trial = directory.resolve(PROBE_FILE);
         try {
             Files.deleteIfExists(trial);

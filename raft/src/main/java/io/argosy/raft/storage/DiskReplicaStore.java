@@ -54,7 +54,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         this.hardState = hardState;
         this.log = log;
         this.publishedSnapshot = publishedSnapshot;
-        log.onFailed(this::recordThatMoreMayBeLost);
+        log.onFailed(this::recordPossibleAckedEntryLoss);
         this.maintenance = attended ? Optional.of(LogMaintenanceThread.start(log, directory)) : Optional.empty();
     }
 
@@ -75,7 +75,7 @@ public final class DiskReplicaStore implements ReplicaStore {
      * Opens the store like {@link #open}, but starts no background maintenance thread. The caller, such as the
      * simulator, must call {@link #runMaintenance} instead.
      */
-    public static DiskReplicaStore openWithoutThread(
+    public static DiskReplicaStore openWithoutMaintenanceThread(
             Disk disk, Path directory, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
         return open(disk, directory, config, uuids, false);
     }
@@ -114,13 +114,14 @@ public final class DiskReplicaStore implements ReplicaStore {
                             SegmentHeader.PreviousSegment.NONE,
                             publishedSnapshot.get().config())
                     : SegmentedLog.open(files, publishedSnapshot);
-            if (hardState.unsyncedBootId().isPresent() && !disk.bootId().equals(hardState.unsyncedBootId())) {
+            if (hardState.bootIdOfUnsyncedWrites().isPresent()
+                    && !disk.bootId().equals(hardState.bootIdOfUnsyncedWrites())) {
                 // The machine has restarted while the log was being written without fsync. Record that acknowledged
                 // entries may have been lost (D3).
                 hardState.save(hardState.state().withUnknownLogEnd());
             }
-            if (hardState.unsyncedBootId().isPresent()) {
-                hardState.unsyncedSince(Optional.empty()); // Opening the log has fsynced its contents.
+            if (hardState.bootIdOfUnsyncedWrites().isPresent()) {
+                hardState.saveBootIdOfUnsyncedWrites(Optional.empty()); // Opening the log has fsynced its contents.
             }
             DiskReplicaStore store = new DiskReplicaStore(
                     disk, directory, lock, identity.get(), hardState, log, publishedSnapshot, attended);
@@ -142,7 +143,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         Disk disk = files.disk();
         Path directory = files.directory();
         for (String name : disk.list(directory)) {
-            if (LogSegment.firstIndex(name).filter(first -> first != 1).isPresent()
+            if (LogSegment.parseFirstIndex(name).filter(first -> first != 1).isPresent()
                     || name.endsWith(LogSegment.INDEX_SUFFIX)
                     || name.endsWith(SpareSegmentPool.SUFFIX)) {
                 throw new CorruptStoreException(
@@ -150,7 +151,7 @@ public final class DiskReplicaStore implements ReplicaStore {
                                 + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
             }
         }
-        Path first = directory.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        Path first = directory.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX);
         if (disk.exists(first)) {
             try (Disk.DiskFile file = disk.open(first, false)) {
                 if (file.sizeBytes() > SegmentHeader.BYTES) {
@@ -220,7 +221,8 @@ public final class DiskReplicaStore implements ReplicaStore {
             }
             // Store the machine's boot ID while fsync is skipped, so that the next startup can detect a reboot. If the
             // system has no boot ID, store a placeholder, so that every restart of the replica counts as a reboot.
-            hardState.unsyncedSince(allowed ? Optional.of(disk.bootId().orElse(NO_BOOT_ID)) : Optional.empty());
+            hardState.saveBootIdOfUnsyncedWrites(
+                    allowed ? Optional.of(disk.bootId().orElse(NO_BOOT_ID)) : Optional.empty());
         } catch (IOException e) {
             throw log.fail(e);
         }
@@ -231,12 +233,12 @@ public final class DiskReplicaStore implements ReplicaStore {
      * which acknowledges before fsync. After a failed fsync, the kernel may drop such entries from the page cache. Best
      * effort, because this write can fail too.
      */
-    private void recordThatMoreMayBeLost() {
-        if (hardState.unsyncedBootId().isEmpty()) {
+    private void recordPossibleAckedEntryLoss() {
+        if (hardState.bootIdOfUnsyncedWrites().isEmpty()) {
             return;
         }
         try {
-            hardState.unsyncedSince(Optional.of(NO_BOOT_ID));
+            hardState.saveBootIdOfUnsyncedWrites(Optional.of(NO_BOOT_ID));
         } catch (IOException e) {
             logger.error(
                     "cannot record that unsynced entries may be lost: replace this replica directory={}", directory, e);
@@ -345,7 +347,7 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     @Override
-    public void keepLog(SnapshotManifest snapshot) throws IOException {
+    public void recordSnapshotKeepingLog(SnapshotManifest snapshot) throws IOException {
         log.mergeMembership(snapshot);
     }
 
@@ -355,13 +357,13 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     @Override
-    public ReplacementSegment beginReplacement(IndexRange range, long prevTerm) throws IOException {
-        return log.beginPatch(range, prevTerm);
+    public ReplacementSegment beginReplacementSegment(IndexRange range, long prevTerm) throws IOException {
+        return log.beginReplacementSegment(range, prevTerm);
     }
 
     @Override
     public boolean insertSegment(ReplacementSegment patch) throws IOException {
-        return log.insert(patch);
+        return log.insertReplacementSegment(patch);
     }
 
     @Override
@@ -388,7 +390,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         } catch (IOException e) {
             throw log.fail(e);
         }
-        if (log.repairMark()) {
+        if (log.repairLogEndCheckpoint()) {
             renewed.add(DurableLogEndMark.FILE_NAME);
         }
         if (log.repairMemberships()) {
@@ -405,7 +407,7 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     @Override
-    public OutgoingSnapshot offerSnapshot(long index) throws IOException {
+    public OutgoingSnapshot prepareOutgoingSnapshot(long index) throws IOException {
         if (index < log.firstIndex() - 1 || index > log.lastIndex()) {
             throw new IOException("the log does not know the term of index " + index + " of the snapshot");
         }
@@ -420,10 +422,10 @@ public final class DiskReplicaStore implements ReplicaStore {
      * Must not run concurrently with writes.
      */
     public void runMaintenance() throws IOException {
-        if (!log.markSaved()) {
-            log.saveMark();
+        if (!log.logEndCheckpointSaved()) {
+            log.saveLogEndCheckpoint();
         }
-        log.prepareSpace();
+        log.preallocateAndShrinkSpares();
     }
 
     @Override
@@ -433,7 +435,7 @@ public final class DiskReplicaStore implements ReplicaStore {
                 hardState;
                 log) {
             // try-with-resources closes in reverse order, even after a failure, so the directory lock is released last.
-            if (hardState.unsyncedBootId().isPresent() && log.isHealthy()) {
+            if (hardState.bootIdOfUnsyncedWrites().isPresent() && log.isHealthy()) {
                 allowUnsyncedAcks(false);
             }
         }

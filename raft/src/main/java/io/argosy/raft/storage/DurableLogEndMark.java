@@ -9,45 +9,45 @@ import java.util.Optional;
  * one segment, and implies that all older segments are durable too.
  *
  * @param firstIndex the lowest log index that must exist
- * @param segmentIndex the first index of the segment that contains the checkpoint
- * @param epoch the random ID of that segment
+ * @param segmentFirstIndex the first index of the segment that contains the checkpoint
+ * @param segmentEpoch the random ID of that segment
  * @param truncations a summary of the log truncations recorded in that segment
- * @param possiblyTornFrom the first index of a range of corrupt entries that may be torn writes, although they lie before the
- *     checkpoint. The range ends at {@code possiblyTornTo}. The value is 0 if there is no such range
+ * @param firstPossiblyTornIndex the first index of a range of corrupt entries that may be torn writes, although they lie before the
+ *     checkpoint. The range ends at {@code lastPossiblyTornIndex}. The value is 0 if there is no such range
  */
 record DurableLogEndMark(
         long firstIndex,
-        long segmentIndex,
-        long epoch,
+        long segmentFirstIndex,
+        long segmentEpoch,
         long position,
         long lastIndex,
         long lastTerm,
         SegmentRecordHeader.TruncationSummary truncations,
-        long possiblyTornFrom,
-        long possiblyTornTo) {
+        long firstPossiblyTornIndex,
+        long lastPossiblyTornIndex) {
 
     static final String FILE_NAME = "tailmark";
     static final int MAGIC = 0x4152474D;
     private static final int VALUE_BYTES = 48 + SegmentRecordHeader.TruncationSummary.BYTES;
-    private static final int VALUE_BYTES_DOUBT = VALUE_BYTES + 16;
+    private static final int VALUE_BYTES_WITH_TORN_RANGE = VALUE_BYTES + 16;
 
     ByteBuffer encode() {
-        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES_DOUBT)
+        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES_WITH_TORN_RANGE)
                 .putLong(firstIndex)
-                .putLong(segmentIndex)
-                .putLong(epoch)
+                .putLong(segmentFirstIndex)
+                .putLong(segmentEpoch)
                 .putLong(position)
                 .putLong(lastIndex)
                 .putLong(lastTerm);
         truncations.encode(out);
-        if (possiblyTornFrom != 0) {
-            out.putLong(possiblyTornFrom).putLong(possiblyTornTo);
+        if (firstPossiblyTornIndex != 0) {
+            out.putLong(firstPossiblyTornIndex).putLong(lastPossiblyTornIndex);
         }
         return out.flip();
     }
 
     static Optional<DurableLogEndMark> decode(ByteBuffer in) {
-        boolean doubt = in.remaining() == VALUE_BYTES_DOUBT;
+        boolean doubt = in.remaining() == VALUE_BYTES_WITH_TORN_RANGE;
         return in.remaining() == VALUE_BYTES || doubt
                 ? Optional.of(new DurableLogEndMark(
                         in.getLong(),

@@ -34,7 +34,7 @@ public final class FileSystemDisk implements Disk {
      * The minimum size of an append that uses direct I/O. For a smaller append, the additional disk request costs more
      * than bypassing the page cache saves.
      */
-    static final int DIRECT_BYTES_MIN = 128 << 10;
+    static final int DIRECT_IO_BYTES_MIN = 128 << 10;
 
     /**
      * The maximum size of one read into a heap buffer or with direct I/O. Such reads are copied through an off-heap
@@ -86,7 +86,7 @@ public final class FileSystemDisk implements Disk {
         try {
             Files.createDirectories(directory);
         } catch (IOException e) {
-            throw classify(e, directory, "create directory " + directory);
+            throw wrapIoException(e, directory, "create directory " + directory);
         }
     }
 
@@ -99,12 +99,12 @@ public final class FileSystemDisk implements Disk {
             throw new NotDirectoryException(directory.toString());
         }
         try (Stream<Path> files = Files.list(directory)) {
-            return files.map(FileSystemDisk::name).sorted().toList();
+            return files.map(FileSystemDisk::utf8FileName).sorted().toList();
         }
     }
 
     /** Returns the file name decoded as UTF-8. In an ASCII locale, Java would replace all non-ASCII characters. */
-    private static String name(Path file) {
+    private static String utf8FileName(Path file) {
         String name = String.valueOf(file.getFileName());
         if (name.indexOf(REPLACEMENT_CHAR) < 0) {
             return name;
@@ -126,7 +126,7 @@ public final class FileSystemDisk implements Disk {
         try {
             return new ChannelFile(file, FileChannel.open(file, options));
         } catch (IOException e) {
-            throw classify(e, file, "open " + file);
+            throw wrapIoException(e, file, "open " + file);
         }
     }
 
@@ -137,7 +137,7 @@ public final class FileSystemDisk implements Disk {
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException("the file system of " + to + " cannot rename atomically", e);
         } catch (IOException e) {
-            throw classify(e, to, "rename " + from + " to " + to);
+            throw wrapIoException(e, to, "rename " + from + " to " + to);
         }
     }
 
@@ -196,7 +196,7 @@ public final class FileSystemDisk implements Disk {
         return bytes;
     }
 
-    private IOException classify(IOException e, Path file, String what) {
+    private IOException wrapIoException(IOException e, Path file, String what) {
         return diskFullDetector.isDiskFull(e, file.toAbsolutePath().resolveSibling(""))
                 ? new DiskFullException(what + ": " + e.getMessage(), e)
                 : new IOException(what + ": " + e, e);
@@ -217,7 +217,7 @@ public final class FileSystemDisk implements Disk {
         /** The channel for direct writes, opened on first use and kept until the file is closed. */
         private volatile Optional<DirectIoWriteChannel> direct = Optional.empty();
         /** Whether direct I/O is unavailable or has failed for this file. Writer thread only. */
-        private boolean bufferedOnly;
+        private boolean directIoDisabled;
 
         /**
          * The file size as last seen through this object. The real size may be larger if the file is also open
@@ -279,7 +279,7 @@ public final class FileSystemDisk implements Disk {
             }
             if (directReader.isEmpty()) {
                 directReader = Optional.of(
-                        new DirectIoFileReader(file, directReadBuffers, DirectIoFileReader.pageCacheOf(reads)));
+                        new DirectIoFileReader(file, directReadBuffers, DirectIoFileReader.pageCacheProbeOf(reads)));
             }
             return directReader.get();
         }
@@ -304,7 +304,7 @@ public final class FileSystemDisk implements Disk {
                     }
                 }
             } catch (IOException e) {
-                throw classify(e, file, "write " + file + " at " + position);
+                throw wrapIoException(e, file, "write " + file + " at " + position);
             }
         }
 
@@ -317,8 +317,8 @@ public final class FileSystemDisk implements Disk {
         }
 
         @Override
-        public OptionalInt directBlockBytes(long appendBytes) {
-            if (!appendRate.recordAndCheckRate(appendBytes) || appendBytes < DIRECT_BYTES_MIN || bufferedOnly) {
+        public OptionalInt directIoBlockBytes(long appendBytes) {
+            if (!appendRate.recordAndCheckRate(appendBytes) || appendBytes < DIRECT_IO_BYTES_MIN || directIoDisabled) {
                 return OptionalInt.empty();
             }
             try {
@@ -351,7 +351,7 @@ public final class FileSystemDisk implements Disk {
          */
         @Override
         public void writeDirect(ByteBuffer blocks, long position) throws IOException {
-            if (!bufferedOnly) {
+            if (!directIoDisabled) {
                 beforeWriteUpTo(position + blocks.remaining());
                 try {
                     direct().write(blocks, position);
@@ -365,7 +365,7 @@ public final class FileSystemDisk implements Disk {
         }
 
         private void disableDirectIo(IOException cause) {
-            bufferedOnly = true;
+            directIoDisabled = true;
             if (!fallbackLogged.getAndSet(true)) {
                 log.info(
                         "cannot use direct I/O, writing through the page cache file={} reason={}",
@@ -391,7 +391,7 @@ public final class FileSystemDisk implements Disk {
             try {
                 writeChannel.truncate(sizeBytes);
             } catch (IOException e) {
-                throw classify(e, file, "truncate " + file);
+                throw wrapIoException(e, file, "truncate " + file);
             }
             knownSizeBytes = Math.min(knownSizeBytes, sizeBytes);
             resized = true;

@@ -71,7 +71,7 @@ public abstract class ForwardingDisk implements Disk {
     /**
      * A file that delegates every call to another file. Direct I/O writes are turned into calls of {@link #write}, so
      * that a subclass that overrides that method sees every write. A subclass that wants direct I/O overrides
-     * {@link #writeDirect} to call {@link #forwardDirect}.
+     * {@link #writeDirect} to call {@link #forwardDirectWrite}.
      */
     protected abstract static class ForwardingFile implements DiskFile {
 
@@ -102,11 +102,11 @@ public abstract class ForwardingDisk implements Disk {
         }
 
         @Override
-        public OptionalInt directBlockBytes(long appendBytes) {
-            return file.directBlockBytes(appendBytes);
+        public OptionalInt directIoBlockBytes(long appendBytes) {
+            return file.directIoBlockBytes(appendBytes);
         }
 
-        protected final void forwardDirect(ByteBuffer blocks, long position) throws IOException {
+        protected final void forwardDirectWrite(ByteBuffer blocks, long position) throws IOException {
             file.writeDirect(blocks, position);
         }
 

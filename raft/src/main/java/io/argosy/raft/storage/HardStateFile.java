@@ -21,8 +21,8 @@ final class HardStateFile implements Closeable {
     static final String FILE_NAME = "hardstate";
     private static final int MAGIC = 0x41524748;
     private static final int VALUE_BYTES = 12;
-    private static final int VALUE_BYTES_REACHED = VALUE_BYTES + 16;
-    private static final int VALUE_BYTES_BOOT = VALUE_BYTES_REACHED + 16;
+    private static final int VALUE_BYTES_WITH_LOG_END = VALUE_BYTES + 16;
+    private static final int VALUE_BYTES_WITH_BOOT_ID = VALUE_BYTES_WITH_LOG_END + 16;
 
     private final TwoSlotFile file;
     private HardState state;
@@ -30,15 +30,15 @@ final class HardStateFile implements Closeable {
      * The machine's boot ID, which is stored while log entries are acknowledged before fsync, and is otherwise empty. A
      * different boot ID at startup shows that the machine has rebooted, so those entries may be lost.
      */
-    private Optional<UUID> unsyncedBootId;
+    private Optional<UUID> bootIdOfUnsyncedWrites;
 
     private HardStateFile(TwoSlotFile file, SlotValue saved) {
         this.file = file;
         this.state = saved.state;
-        this.unsyncedBootId = saved.unsyncedBootId;
+        this.bootIdOfUnsyncedWrites = saved.bootIdOfUnsyncedWrites;
     }
 
-    private record SlotValue(HardState state, Optional<UUID> unsyncedBootId) {}
+    private record SlotValue(HardState state, Optional<UUID> bootIdOfUnsyncedWrites) {}
 
     static HardStateFile create(Disk disk, Path directory) throws IOException {
         HardStateFile result = new HardStateFile(
@@ -77,8 +77,8 @@ final class HardStateFile implements Closeable {
     }
 
     private static Optional<SlotValue> decode(ByteBuffer bytes) {
-        boolean boot = bytes.remaining() == VALUE_BYTES_BOOT;
-        boolean reached = boot || bytes.remaining() == VALUE_BYTES_REACHED;
+        boolean boot = bytes.remaining() == VALUE_BYTES_WITH_BOOT_ID;
+        boolean reached = boot || bytes.remaining() == VALUE_BYTES_WITH_LOG_END;
         if (bytes.remaining() != VALUE_BYTES && !reached) {
             return Optional.empty();
         }
@@ -100,16 +100,16 @@ final class HardStateFile implements Closeable {
      * Returns the machine's boot ID at the time when the log began to be written without fsync, or empty if all log
      * writes are fsynced.
      */
-    synchronized Optional<UUID> unsyncedBootId() {
-        return unsyncedBootId;
+    synchronized Optional<UUID> bootIdOfUnsyncedWrites() {
+        return bootIdOfUnsyncedWrites;
     }
 
     /**
      * Durably stores the machine's boot ID before the log is written without fsync, or clears it once the log is
      * fsynced. The next startup uses it to detect a reboot, which may have lost unsynced entries.
      */
-    synchronized void unsyncedSince(Optional<UUID> boot) throws IOException {
-        unsyncedBootId = boot;
+    synchronized void saveBootIdOfUnsyncedWrites(Optional<UUID> boot) throws IOException {
+        bootIdOfUnsyncedWrites = boot;
         write(state);
     }
 
@@ -131,17 +131,17 @@ final class HardStateFile implements Closeable {
     }
 
     private void write(HardState next) throws IOException {
-        ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES_BOOT)
+        ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES_WITH_BOOT_ID)
                 .putLong(next.term())
                 .putInt(next.votedFor().map(ReplicaId::value).orElse(0));
-        if (!next.highestLogEnd().equals(LogEnd.NONE) || unsyncedBootId.isPresent()) {
+        if (!next.highestLogEnd().equals(LogEnd.NONE) || bootIdOfUnsyncedWrites.isPresent()) {
             value.putLong(next.highestLogEnd().term())
                     .putLong(next.highestLogEnd().index());
         }
-        unsyncedBootId.ifPresent(
+        bootIdOfUnsyncedWrites.ifPresent(
                 boot -> value.putLong(boot.getMostSignificantBits()).putLong(boot.getLeastSignificantBits()));
         value.flip();
-        file.saveBoth(value);
+        file.saveToBothSlots(value);
     }
 
     @Override

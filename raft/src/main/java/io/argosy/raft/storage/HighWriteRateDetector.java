@@ -16,17 +16,17 @@ public final class HighWriteRateDetector {
      * How long the write rate still counts as high after it last reached the threshold, so that a short stall does not
      * switch off direct I/O.
      */
-    static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long HIGH_RATE_COOLDOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoClock;
     private long windowStartNanos;
     private long windowBytes;
-    private long highUntilNanos;
+    private long highRateUntilNanos;
 
     public HighWriteRateDetector(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.windowStartNanos = nanoClock.getAsLong();
-        this.highUntilNanos = windowStartNanos;
+        this.highRateUntilNanos = windowStartNanos;
     }
 
     /** Records a write, and returns whether the write rate is, or recently was, at least 64 MiB/s. */
@@ -38,8 +38,8 @@ public final class HighWriteRateDetector {
         }
         windowBytes += bytes;
         if (windowBytes >= THRESHOLD_BYTES) {
-            highUntilNanos = nowNanos + HOLD_NANOS;
+            highRateUntilNanos = nowNanos + HIGH_RATE_COOLDOWN_NANOS;
         }
-        return nowNanos - highUntilNanos < 0;
+        return nowNanos - highRateUntilNanos < 0;
     }
 }

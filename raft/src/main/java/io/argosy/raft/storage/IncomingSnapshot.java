@@ -16,20 +16,20 @@ public final class IncomingSnapshot implements Closeable {
 
     static final String DIRECTORY = "snapshot";
     static final String MANIFEST = "snapshot.manifest";
-    private static final String KEEPS_LOG = "snapshot.keeps-log";
+    private static final String KEEP_LOG_MARKER_FILE = "snapshot.keeps-log";
 
     private static final int VERIFY_BUFFER_BYTES = 1 << 20;
 
     private final Disk disk;
     private final Path dataDir;
     private final SnapshotManifest manifest;
-    private int current;
+    private int currentFileIndex;
     private long offset;
     private long receivedBytes;
     private Optional<Disk.DiskFile> openFile = Optional.empty();
 
     /** The next chunk to request from the peer. */
-    public record FileChunk(int file, long offset, int bytes) {}
+    public record FileChunk(int fileIndex, long offset, int bytes) {}
 
     private IncomingSnapshot(Disk disk, Path dataDir, SnapshotManifest manifest) {
         this.disk = disk;
@@ -83,7 +83,7 @@ public final class IncomingSnapshot implements Closeable {
             disk.syncDirectory(dataDir);
         }
         disk.delete(dataDir.resolve(MANIFEST + AtomicFile.TEMP_SUFFIX));
-        disk.delete(dataDir.resolve(KEEPS_LOG));
+        disk.delete(dataDir.resolve(KEEP_LOG_MARKER_FILE));
         deleteDirectory(disk, dataDir.resolve(DIRECTORY));
     }
 
@@ -104,10 +104,11 @@ public final class IncomingSnapshot implements Closeable {
 
     /** Returns the next chunk to request, or empty once the download is complete. */
     public Optional<FileChunk> nextChunk(int bytesMax) throws IOException {
-        while (current < manifest.files().size()) {
-            SnapshotFile file = manifest.files().get(current);
+        while (currentFileIndex < manifest.files().size()) {
+            SnapshotFile file = manifest.files().get(currentFileIndex);
             if (offset < file.sizeBytes()) {
-                return Optional.of(new FileChunk(current, offset, (int) Math.min(bytesMax, file.sizeBytes() - offset)));
+                return Optional.of(
+                        new FileChunk(currentFileIndex, offset, (int) Math.min(bytesMax, file.sizeBytes() - offset)));
             }
             if (openFile.isEmpty()) {
                 openFile = Optional.of(disk.open(path(file), true)); // Creates an empty file.
@@ -124,13 +125,13 @@ public final class IncomingSnapshot implements Closeable {
      * @return false, without writing, if this is not the expected chunk or its checksum does not match
      */
     public boolean write(FileChunk part, ByteBuffer bytes, int crc) throws IOException {
-        if (part.file() != current
+        if (part.fileIndex() != currentFileIndex
                 || part.offset() != offset
                 || bytes.remaining() != part.bytes()
                 || crc != Checksums.of(bytes, bytes.position(), bytes.remaining())) {
             return false;
         }
-        SnapshotFile file = manifest.files().get(current);
+        SnapshotFile file = manifest.files().get(currentFileIndex);
         if (openFile.isEmpty()) {
             openFile = Optional.of(disk.open(path(file), true));
         }
@@ -145,7 +146,7 @@ public final class IncomingSnapshot implements Closeable {
             file.force();
         }
         openFile = Optional.empty();
-        current++;
+        currentFileIndex++;
         offset = 0;
     }
 
@@ -187,7 +188,7 @@ public final class IncomingSnapshot implements Closeable {
      * contains the snapshot's last entry.
      */
     static boolean keepsLog(Disk disk, Path dataDir) throws IOException {
-        return disk.exists(dataDir.resolve(KEEPS_LOG));
+        return disk.exists(dataDir.resolve(KEEP_LOG_MARKER_FILE));
     }
 
     /**
@@ -198,7 +199,7 @@ public final class IncomingSnapshot implements Closeable {
      */
     public void publish(boolean keepsLog) throws IOException {
         disk.syncDirectory(directory());
-        Path mark = dataDir.resolve(KEEPS_LOG);
+        Path mark = dataDir.resolve(KEEP_LOG_MARKER_FILE);
         if (keepsLog) {
             disk.open(mark, true).close();
             disk.syncDirectory(dataDir);

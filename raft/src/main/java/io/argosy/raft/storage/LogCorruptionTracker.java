@@ -21,9 +21,9 @@ final class LogCorruptionTracker {
 
     private volatile List<CorruptRange> corruptRanges;
     /** The corrupt ranges whose terms are known for certain. A truncation of the log there removes a range. */
-    private volatile List<CorruptRange> knownTermRanges;
+    private volatile List<CorruptRange> corruptRangesWithKnownTerms;
     /** The corrupt ranges without evidence that they were ever fsynced. This list only shrinks. */
-    private volatile List<CorruptRange> possiblyTorn;
+    private volatile List<CorruptRange> possiblyTornRanges;
 
     /**
      * The sealed segments whose entries are intact, but whose redundant metadata (a copy of the header, or a record
@@ -33,8 +33,8 @@ final class LogCorruptionTracker {
 
     LogCorruptionTracker(LogRecovery.RecoveredLog found) {
         this.corruptRanges = List.copyOf(found.corruptRanges());
-        this.knownTermRanges = List.copyOf(found.knownTermRanges());
-        this.possiblyTorn = List.copyOf(found.possiblyTorn());
+        this.corruptRangesWithKnownTerms = List.copyOf(found.corruptRangesWithKnownTerms());
+        this.possiblyTornRanges = List.copyOf(found.possiblyTornRanges());
     }
 
     List<CorruptRange> corruptRanges() {
@@ -48,29 +48,35 @@ final class LogCorruptionTracker {
 
     /** Returns false only for a corrupt entry whose term could not be recovered. */
     boolean termKnown(long index) {
-        return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(knownTermRanges, index);
+        return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(corruptRangesWithKnownTerms, index);
     }
 
     boolean isPossiblyTorn(long index) {
-        return CorruptRanges.covers(possiblyTorn, index) && CorruptRanges.covers(corruptRanges, index);
+        return CorruptRanges.covers(possiblyTornRanges, index) && CorruptRanges.covers(corruptRanges, index);
     }
 
     /**
      * Returns whether startup recovery found a corrupt entry in the range that may be a torn write. The result may
      * still be true after that entry has been repaired.
      */
-    boolean hasPossiblyTorn(long from, long to) {
-        return CorruptRanges.covers(possiblyTorn, from, to);
+    boolean hasPossiblyTornEntries(long from, long to) {
+        return CorruptRanges.covers(possiblyTornRanges, from, to);
     }
 
     /** Returns the first index of the corrupt entries that may be torn writes, or 0 if there are none. */
-    long possiblyTornFrom() {
-        return possiblyTorn.stream().mapToLong(CorruptRange::fromIndex).min().orElse(0);
+    long firstPossiblyTornIndex() {
+        return possiblyTornRanges.stream()
+                .mapToLong(CorruptRange::fromIndex)
+                .min()
+                .orElse(0);
     }
 
     /** Returns the last index of the corrupt entries that may be torn writes, or 0 if there are none. */
-    long possiblyTornTo() {
-        return possiblyTorn.stream().mapToLong(CorruptRange::toIndex).max().orElse(0);
+    long lastPossiblyTornIndex() {
+        return possiblyTornRanges.stream()
+                .mapToLong(CorruptRange::toIndex)
+                .max()
+                .orElse(0);
     }
 
     /**
@@ -78,7 +84,7 @@ final class LogCorruptionTracker {
      *
      * @param firstIndex supplies the log's first index; entries trimmed since the read are ignored
      */
-    synchronized void report(CorruptRange found, LongSupplier firstIndex) {
+    synchronized void reportCorruption(CorruptRange found, LongSupplier firstIndex) {
         for (long index = Math.max(firstIndex.getAsLong(), found.fromIndex()); index <= found.toIndex(); index++) {
             if (!CorruptRanges.covers(corruptRanges, index)) {
                 log.error(
@@ -94,16 +100,17 @@ final class LogCorruptionTracker {
     }
 
     synchronized void markTermsKnown(CorruptRange known) {
-        if (!knownTermRanges.contains(known)) {
-            knownTermRanges = editedCopy(knownTermRanges, list -> list.add(known));
+        if (!corruptRangesWithKnownTerms.contains(known)) {
+            corruptRangesWithKnownTerms = editedCopy(corruptRangesWithKnownTerms, list -> list.add(known));
         }
     }
 
     /** Forgets the corruption from the index of a truncation on, because new entries will take those indexes. */
     synchronized void clearFrom(long index) {
         corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.truncateFrom(list, index));
-        knownTermRanges = editedCopy(knownTermRanges, list -> CorruptRanges.truncateFrom(list, index));
-        possiblyTorn = editedCopy(possiblyTorn, list -> CorruptRanges.truncateFrom(list, index));
+        corruptRangesWithKnownTerms =
+                editedCopy(corruptRangesWithKnownTerms, list -> CorruptRanges.truncateFrom(list, index));
+        possiblyTornRanges = editedCopy(possiblyTornRanges, list -> CorruptRanges.truncateFrom(list, index));
     }
 
     synchronized void clearBelow(long index) {
@@ -116,7 +123,7 @@ final class LogCorruptionTracker {
     }
 
     synchronized void clearPossiblyTorn(long from, long to) {
-        possiblyTorn = editedCopy(possiblyTorn, list -> CorruptRanges.remove(list, from, to));
+        possiblyTornRanges = editedCopy(possiblyTornRanges, list -> CorruptRanges.remove(list, from, to));
     }
 
     private static List<CorruptRange> editedCopy(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {

@@ -64,11 +64,11 @@ final class LogMaintenanceThread implements Runnable {
         try {
             while (!closed) {
                 boolean more = preallocate();
-                if (!segments.markSaved()) {
-                    segments.saveMark();
+                if (!segments.logEndCheckpointSaved()) {
+                    segments.saveLogEndCheckpoint();
                     more = true;
                 }
-                pause(more);
+                awaitNextStep(more);
             }
         } catch (IOException e) {
             segments.fail(e);
@@ -78,20 +78,20 @@ final class LogMaintenanceThread implements Runnable {
 
     private boolean preallocate() throws IOException {
         try {
-            return segments.prepareSpace();
+            return segments.preallocateAndShrinkSpares();
         } catch (DiskFullException e) {
             log.warn("no free space to preallocate the log");
             return false;
         }
     }
 
-    private void pause(boolean more) {
+    private void awaitNextStep(boolean more) {
         if (more) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS));
             return;
         }
         idle = true;
-        if (segments.markSaved() && !closed) {
+        if (segments.logEndCheckpointSaved() && !closed) {
             LockSupport.park(this);
         }
         idle = false;

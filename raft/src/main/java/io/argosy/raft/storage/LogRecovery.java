@@ -24,7 +24,7 @@ final class LogRecovery {
      */
     private static final long VERIFIED_TAIL_BYTES = 64L << 20;
 
-    private final SegmentedLog.LogDirectory files;
+    private final SegmentedLog.LogDirectory logDirectory;
     private final Disk disk;
     private final Path directory;
     private final Optional<DurableLogEndMark> mark;
@@ -34,12 +34,12 @@ final class LogRecovery {
     private final List<TermStart> terms = new ArrayList<>();
     private final List<IndexedMembership> memberships = new ArrayList<>();
     private final List<CorruptRange> corruptRanges = new ArrayList<>();
-    private final List<CorruptRange> knownTermRanges = new ArrayList<>();
-    private final List<CorruptRange> possiblyTorn = new ArrayList<>();
+    private final List<CorruptRange> corruptRangesWithKnownTerms = new ArrayList<>();
+    private final List<CorruptRange> possiblyTornRanges = new ArrayList<>();
     private final List<SegmentFile> staleSegments = new ArrayList<>();
     private long firstIndex;
     private long nextIndex;
-    private boolean writable;
+    private boolean lastSegmentWritable;
     /**
      * A summary of the last readable segment recovered so far. If recovery has to start a new segment, the summary goes
      * into that segment's header to link it to its predecessor.
@@ -52,12 +52,12 @@ final class LogRecovery {
      * @param storedMemberships the newest memberships from the file that backs them up; empty if that file is unreadable
      */
     LogRecovery(
-            SegmentedLog.LogDirectory files,
+            SegmentedLog.LogDirectory logDirectory,
             Optional<DurableLogEndMark> mark,
             Optional<List<IndexedMembership>> storedMemberships) {
-        this.files = files;
-        this.disk = files.disk();
-        this.directory = files.directory();
+        this.logDirectory = logDirectory;
+        this.disk = logDirectory.disk();
+        this.directory = logDirectory.directory();
         this.mark = mark;
         this.storedMemberships = storedMemberships;
     }
@@ -68,15 +68,15 @@ final class LogRecovery {
             List<TermStart> terms,
             List<IndexedMembership> memberships,
             List<CorruptRange> corruptRanges,
-            List<CorruptRange> knownTermRanges,
-            List<CorruptRange> possiblyTorn,
+            List<CorruptRange> corruptRangesWithKnownTerms,
+            List<CorruptRange> possiblyTornRanges,
             long firstIndex,
             long lastIndex) {}
 
     /** A segment file found in the directory. The header is empty if both copies are unreadable. */
     private record SegmentFile(String name, long firstIndex, Optional<SegmentHeader> header) {}
 
-    static TwoSlotFile openLogEndMark(SegmentedLog.LogDirectory files) throws IOException {
+    static TwoSlotFile openLogEndCheckpoint(SegmentedLog.LogDirectory files) throws IOException {
         Path path = files.directory().resolve(DurableLogEndMark.FILE_NAME);
         if (files.disk().exists(path)) {
             TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
@@ -110,17 +110,17 @@ final class LogRecovery {
             detectMissingTail();
         }
         restoreLostConfigs();
-        if (!writable) {
-            startAfterGap();
+        if (!lastSegmentWritable) {
+            createSegmentAfterLostTail();
         }
         // An earlier startup may have marked some corrupt entries as possible torn writes, which were perhaps never
         // fsynced. Keep that mark. Data written since then does not prove that those entries were ever durable.
         mark.ifPresent(m -> corruptRanges.stream()
-                .filter(d -> m.possiblyTornFrom() != 0
-                        && d.fromIndex() >= m.possiblyTornFrom()
-                        && d.toIndex() <= m.possiblyTornTo())
-                .filter(d -> !possiblyTorn.contains(d))
-                .forEach(possiblyTorn::add));
+                .filter(d -> m.firstPossiblyTornIndex() != 0
+                        && d.fromIndex() >= m.firstPossiblyTornIndex()
+                        && d.toIndex() <= m.lastPossiblyTornIndex())
+                .filter(d -> !possiblyTornRanges.contains(d))
+                .forEach(possiblyTornRanges::add));
         corruptRanges.forEach(d -> log.error(
                 "log entries corrupt file={} fromIndex={} toIndex={} detail={}",
                 d.file(),
@@ -131,7 +131,14 @@ final class LogRecovery {
             terms.add(new TermStart(firstIndex - 1, 0));
         }
         return new RecoveredLog(
-                segments, terms, memberships, corruptRanges, knownTermRanges, possiblyTorn, firstIndex, nextIndex - 1);
+                segments,
+                terms,
+                memberships,
+                corruptRanges,
+                corruptRangesWithKnownTerms,
+                possiblyTornRanges,
+                firstIndex,
+                nextIndex - 1);
     }
 
     /** Lists all segment files in order, and cleans up after an interrupted trim or segment creation. */
@@ -139,7 +146,7 @@ final class LogRecovery {
         List<String> names = new ArrayList<>();
         boolean cleaned = false;
         for (String name : disk.list(directory)) {
-            if (LogSegment.firstIndex(name).isPresent()) {
+            if (LogSegment.parseFirstIndex(name).isPresent()) {
                 names.add(name);
             } else if (name.endsWith(LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX)
                     || name.endsWith(LogSegment.INDEX_SUFFIX + AtomicFile.TEMP_SUFFIX)) {
@@ -147,17 +154,17 @@ final class LogRecovery {
                 cleaned = true;
             }
         }
-        Optional<ByteBuffer> rewrite = SegmentDurabilityRewriter.interruptedRewrite(disk, directory);
+        Optional<ByteBuffer> rewrite = SegmentDurabilityRewriter.loadInterruptedRewrite(disk, directory);
         List<SegmentFile> result = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
-            long first = LogSegment.firstIndex(names.get(i)).orElseThrow();
+            long first = LogSegment.parseFirstIndex(names.get(i)).orElseThrow();
             boolean trimmed = mark.isPresent()
                     && first < mark.get().firstIndex()
                     && i + 1 < names.size()
-                    && LogSegment.firstIndex(names.get(i + 1)).orElseThrow()
+                    && LogSegment.parseFirstIndex(names.get(i + 1)).orElseThrow()
                             <= mark.get().firstIndex();
             if (trimmed) {
-                disk.delete(directory.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
+                disk.delete(directory.resolve(LogSegment.baseFileName(first) + LogSegment.INDEX_SUFFIX));
                 disk.delete(directory.resolve(names.get(i)));
                 cleaned = true;
                 continue;
@@ -189,7 +196,7 @@ final class LogRecovery {
     private boolean recoverSegment(List<SegmentFile> all, int at) throws IOException {
         SegmentFile candidate = all.get(at);
         Optional<SegmentFile> next = at + 1 < all.size() ? Optional.of(all.get(at + 1)) : Optional.empty();
-        writable = false;
+        lastSegmentWritable = false;
         if (candidate.firstIndex() < nextIndex && !segments.isEmpty()) {
             throw new CorruptStoreException(
                     directory.resolve(candidate.name()) + " starts before the end of the preceding segment, "
@@ -217,7 +224,7 @@ final class LogRecovery {
                 .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isMembershipOutdated(c))
                 .ifPresent(memberships::add);
         if (next.isPresent()) {
-            Optional<SegmentIndexFile> index = sealedIndex(candidate, next.get());
+            Optional<SegmentIndexFile> index = loadSealedSegmentIndex(candidate, next.get());
             if (index.isPresent()) {
                 recoverFromIndex(candidate, index.get());
                 return false;
@@ -260,16 +267,18 @@ final class LogRecovery {
             terms.add(new TermStart(before, header.prevTerm()));
             return;
         }
-        boolean known = !CorruptRanges.covers(corruptRanges, before) || CorruptRanges.covers(knownTermRanges, before);
+        boolean known = !CorruptRanges.covers(corruptRanges, before)
+                || CorruptRanges.covers(corruptRangesWithKnownTerms, before);
         if (!known && header.prevTerm() > terms.get(terms.size() - 1).term()) {
             terms.add(new TermStart(before, header.prevTerm()));
         }
     }
 
-    private Optional<SegmentIndexFile> sealedIndex(SegmentFile candidate, SegmentFile next) throws IOException {
+    private Optional<SegmentIndexFile> loadSealedSegmentIndex(SegmentFile candidate, SegmentFile next)
+            throws IOException {
         SegmentHeader header = candidate.header().orElseThrow();
         Optional<SegmentIndexFile> index = SegmentIndexFile.load(
-                disk, directory.resolve(LogSegment.name(candidate.firstIndex()) + LogSegment.INDEX_SUFFIX));
+                disk, directory.resolve(LogSegment.baseFileName(candidate.firstIndex()) + LogSegment.INDEX_SUFFIX));
         long sizeBytes;
         try (Disk.DiskFile file = disk.open(directory.resolve(candidate.name()), false)) {
             sizeBytes = file.sizeBytes();
@@ -348,7 +357,7 @@ final class LogRecovery {
                             .filter(b -> b.epoch() == header.epoch())
                             .map(SegmentHeader.PreviousSegment::truncations)
                             .orElse(SegmentRecordHeader.TruncationSummary.UNKNOWN));
-        } else if (mark.isPresent() && mark.get().epoch() == header.epoch()) {
+        } else if (mark.isPresent() && mark.get().segmentEpoch() == header.epoch()) {
             proof = new SegmentScanner.DurabilityProof(
                     mark.get().position(), mark.get().lastIndex(), mark.get().truncations());
             bodiesFrom = mark.get().position() - VERIFIED_TAIL_BYTES;
@@ -365,8 +374,8 @@ final class LogRecovery {
         addTerms(scan.terms);
         memberships.addAll(scan.memberships);
         corruptRanges.addAll(scan.corruptRanges);
-        knownTermRanges.addAll(scan.knownTermRanges);
-        possiblyTorn.addAll(scan.possiblyTornRanges);
+        corruptRangesWithKnownTerms.addAll(scan.corruptRangesWithKnownTerms);
+        possiblyTornRanges.addAll(scan.possiblyTornRanges);
         nextIndex = scan.lastIndex() + 1;
         // Detect a log truncation that a crash interrupted before it had deleted the next segment file. Each segment's
         // header stores how many truncation records its predecessor had at that time. If this segment ends with a
@@ -377,12 +386,13 @@ final class LogRecovery {
                                 && h.previousSegment().truncations().count()
                                         < scan.truncations().count())
                         .orElse(false);
-        if (scan.lostTo() >= nextIndex && !truncated) {
-            markCorrupt(candidate.name(), scan.lostTo(), "the file ends too early, at position " + scan.position());
+        if (scan.lastLostIndex() >= nextIndex && !truncated) {
+            markCorrupt(
+                    candidate.name(), scan.lastLostIndex(), "the file ends too early, at position " + scan.position());
             return false;
         }
         if (next.isEmpty() || truncated) {
-            writable = true;
+            lastSegmentWritable = true;
             // Cut off whatever follows the last valid record, so that it is never mistaken for records later. It can be
             // preallocated zeros, a torn write, or the old contents of a reused file.
             if (sizeBytes > scan.position()) {
@@ -427,7 +437,7 @@ final class LogRecovery {
         for (int i = staleSegments.size() - 1; i >= 0; i--) {
             SegmentFile leftover = staleSegments.get(i);
             log.info("segment deleted to complete an interrupted truncation file={}", leftover.name());
-            disk.delete(directory.resolve(LogSegment.name(leftover.firstIndex()) + LogSegment.INDEX_SUFFIX));
+            disk.delete(directory.resolve(LogSegment.baseFileName(leftover.firstIndex()) + LogSegment.INDEX_SUFFIX));
             disk.delete(directory.resolve(leftover.name()));
             disk.syncDirectory(directory);
         }
@@ -442,11 +452,11 @@ final class LogRecovery {
             return;
         }
         DurableLogEndMark tail = mark.get();
-        boolean there = segments.stream().anyMatch(s -> s.header.epoch() == tail.epoch());
+        boolean there = segments.stream().anyMatch(s -> s.header.epoch() == tail.segmentEpoch());
         if (!there && tail.lastIndex() >= nextIndex) {
-            writable = false;
+            lastSegmentWritable = false;
             markCorrupt(
-                    LogSegment.name(tail.segmentIndex()) + LogSegment.SUFFIX,
+                    LogSegment.baseFileName(tail.segmentFirstIndex()) + LogSegment.SUFFIX,
                     tail.lastIndex(),
                     "the last segment is missing");
         }
@@ -474,14 +484,14 @@ final class LogRecovery {
      * Creates a new segment for future appends. Needed when the log's last segment file is missing, unreadable or too
      * short, and so cannot be appended to.
      */
-    private void startAfterGap() throws IOException {
+    private void createSegmentAfterLostTail() throws IOException {
         long term = terms.isEmpty() ? 0 : terms.get(terms.size() - 1).term();
         if (mark.isPresent() && mark.get().lastIndex() == nextIndex - 1) {
             term = mark.get().lastTerm();
         }
         Optional<IndexedMembership> config =
                 memberships.isEmpty() ? Optional.empty() : Optional.of(memberships.get(memberships.size() - 1));
-        LogSegment segment = newSegment(files, nextIndex, term, previousSegment, config);
+        LogSegment segment = newSegment(logDirectory, nextIndex, term, previousSegment, config);
         segments.add(segment);
         if (terms.isEmpty()) {
             terms.add(new TermStart(nextIndex - 1, term)); // A guess, because the real term is lost.
@@ -500,8 +510,9 @@ final class LogRecovery {
             SegmentHeader.PreviousSegment before,
             Optional<IndexedMembership> config)
             throws IOException {
-        SegmentHeader header = new SegmentHeader(files.epochs().getAsLong(), firstIndex, prevTerm, before, config);
-        String name = LogSegment.name(firstIndex) + LogSegment.SUFFIX;
+        SegmentHeader header =
+                new SegmentHeader(files.segmentEpochGenerator().getAsLong(), firstIndex, prevTerm, before, config);
+        String name = LogSegment.baseFileName(firstIndex) + LogSegment.SUFFIX;
         ByteBuffer bytes = header.encode();
         if (!files.spares().reuseSpare(name, bytes)) {
             AtomicFile.replace(files.disk(), files.directory(), name, bytes);

@@ -30,7 +30,7 @@ record LogRepairPlanner(
      * <p>Segments with intact entries but bad metadata come next. In those, a header copy or record trailer is corrupt,
      * or the header states a wrong preceding term or membership.
      */
-    List<IndexRange> repairRanges() {
+    List<IndexRange> rangesToRepair() {
         List<IndexRange> ranges = new ArrayList<>();
         List<CorruptRange> found = new ArrayList<>(corruption.corruptRanges());
         found.sort(Comparator.comparingLong(CorruptRange::fromIndex));

@@ -42,13 +42,13 @@ final class LogSegment {
      * The amount that the log's own reference adds to the reference count. It exceeds any possible number of readers,
      * so the count shows whether the log still uses the segment.
      */
-    private static final int LOG_REFERENCE = 1 << 24;
+    private static final int OWNER_REF_COUNT_WEIGHT = 1 << 24;
 
     /**
-     * The reference count: the number of threads using the segment, plus the large constant {@link #LOG_REFERENCE} for as long as
+     * The reference count: the number of threads using the segment, plus the large constant {@link #OWNER_REF_COUNT_WEIGHT} for as long as
      * the segment is part of the log.
      */
-    private final AtomicInteger refCount = new AtomicInteger(LOG_REFERENCE);
+    private final AtomicInteger refCount = new AtomicInteger(OWNER_REF_COUNT_WEIGHT);
 
     /** The special value of the reference count that locks the segment while one thread opens or closes its file. */
     private static final int REF_COUNT_LOCKED = -1;
@@ -60,7 +60,7 @@ final class LogSegment {
     private volatile Disk.@Nullable DiskFile file;
 
     /** Orders segments by last use, so that {@link OpenSegmentLimiter} can close the least recently used files. */
-    volatile long lastUse = OpenSegmentLimiter.NEVER_USED;
+    volatile long lastAccessSequence = OpenSegmentLimiter.NEVER_USED;
 
     /** Creates a segment whose file is opened when it is first acquired. */
     LogSegment(Disk disk, Path path, SegmentHeader header, SegmentIndex index) {
@@ -70,12 +70,12 @@ final class LogSegment {
         this.index = index;
     }
 
-    static String name(long firstIndex) {
+    static String baseFileName(long firstIndex) {
         return String.format(Locale.ROOT, "%020d", firstIndex);
     }
 
     /** Parses the first index from a segment's file name. Returns empty for other files. */
-    static Optional<Long> firstIndex(String fileName) {
+    static Optional<Long> parseFirstIndex(String fileName) {
         if (fileName.length() != 20 + SUFFIX.length() || !fileName.endsWith(SUFFIX)) {
             return Optional.empty();
         }
@@ -103,7 +103,7 @@ final class LogSegment {
     }
 
     String indexFileName() {
-        return name(firstIndex()) + INDEX_SUFFIX;
+        return baseFileName(firstIndex()) + INDEX_SUFFIX;
     }
 
     /** The caller must hold a reference from {@code acquire}, which keeps the file open. */
@@ -160,19 +160,19 @@ final class LogSegment {
 
     /** Frees the file's descriptors unless a thread is using it. The next {@code acquire} reopens the file. */
     void closeIfIdle() throws IOException {
-        if (!refCount.compareAndSet(LOG_REFERENCE, REF_COUNT_LOCKED)) {
+        if (!refCount.compareAndSet(OWNER_REF_COUNT_WEIGHT, REF_COUNT_LOCKED)) {
             return;
         }
         try {
             closeFile();
         } finally {
-            refCount.set(LOG_REFERENCE);
+            refCount.set(OWNER_REF_COUNT_WEIGHT);
         }
     }
 
     private void closeFile() throws IOException {
         Disk.DiskFile current = file;
-        lastUse = OpenSegmentLimiter.NEVER_USED;
+        lastAccessSequence = OpenSegmentLimiter.NEVER_USED;
         file = null;
         if (current != null) {
             current.close();
@@ -193,7 +193,7 @@ final class LogSegment {
      * readers have released their references too.
      */
     void releaseLogReference() throws IOException {
-        decrementRefCount(LOG_REFERENCE);
+        decrementRefCount(OWNER_REF_COUNT_WEIGHT);
     }
 
     private void decrementRefCount(int share) throws IOException {

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * One pass that verifies the checksums of all log segments, in steps so that the caller can throttle it. Corrupt
  * entries are reported in {@link RaftLog#corruptRanges()}. Segments in which only redundant metadata (a header copy or record
- * trailer) is corrupt are reported in {@link RaftLog#repairRanges()}. Not thread-safe.
+ * trailer) is corrupt are reported in {@link RaftLog#rangesToRepair()}. Not thread-safe.
  */
 public final class LogVerifier {
 
@@ -16,7 +16,7 @@ public final class LogVerifier {
     private final long totalBytes;
     private long doneBytes;
     /** The first index of the segment that was verified last. Verification continues with the next segment. */
-    private long readFirstIndex;
+    private long lastVerifiedSegmentStart;
 
     private boolean done;
     private Optional<SegmentVerifier> current = Optional.empty();
@@ -56,7 +56,7 @@ public final class LogVerifier {
             return 0;
         }
         if (current.isEmpty()) {
-            current = log.startVerifierAfter(readFirstIndex);
+            current = log.startVerifierAfter(lastVerifiedSegmentStart);
             if (current.isEmpty()) {
                 done = true;
                 return 0;
@@ -69,7 +69,7 @@ public final class LogVerifier {
             // Move on to the next segment only if this one was not truncated during its verification. Otherwise it is
             // verified again, including its new end.
             if (log.recordVerification(checking)) {
-                readFirstIndex = checking.segment().firstIndex();
+                lastVerifiedSegmentStart = checking.segment().firstIndex();
                 log.invalidIndexFile(checking.segment()).ifPresent(corruptIndexFiles::add);
             }
             checking.close();

@@ -34,14 +34,14 @@ final class MembershipFile implements Closeable {
 
     private final TwoSlotFile file;
     private final boolean rebuilt;
-    private List<IndexedMembership> newest;
+    private List<IndexedMembership> newestMemberships;
     /** The last argument of {@link #save}, so that a repeated call with the same list returns immediately. */
-    private List<IndexedMembership> lastSaved = List.of();
+    private List<IndexedMembership> lastSavedMemberships = List.of();
 
-    private MembershipFile(TwoSlotFile file, boolean rebuilt, List<IndexedMembership> newest) {
+    private MembershipFile(TwoSlotFile file, boolean rebuilt, List<IndexedMembership> newestMemberships) {
         this.file = file;
         this.rebuilt = rebuilt;
-        this.newest = newest;
+        this.newestMemberships = newestMemberships;
     }
 
     /** Creates and fsyncs the file. The caller must fsync the directory. */
@@ -102,26 +102,26 @@ final class MembershipFile implements Closeable {
     }
 
     /** Returns at most two memberships, in index order. One beyond the end of the log is obsolete. */
-    List<IndexedMembership> newest() {
-        return newest;
+    List<IndexedMembership> newestMemberships() {
+        return newestMemberships;
     }
 
     /** Durably saves the two newest of the given memberships. Does nothing if they are already saved. */
     void save(List<IndexedMembership> memberships) throws IOException {
-        if (memberships == lastSaved) {
+        if (memberships == lastSavedMemberships) {
             return;
         }
         List<IndexedMembership> next = newestOf(memberships);
-        if (!next.equals(newest)) {
-            newest = next;
+        if (!next.equals(newestMemberships)) {
+            newestMemberships = next;
             write();
         }
-        lastSaved = memberships;
+        lastSavedMemberships = memberships;
     }
 
     /** Merges a snapshot's membership as {@link #merged} does, and saves the result. */
     void merge(SnapshotManifest snapshot) throws IOException {
-        save(merged(newest, snapshot));
+        save(merged(newestMemberships, snapshot));
     }
 
     /**
@@ -155,12 +155,12 @@ final class MembershipFile implements Closeable {
 
     private void write() throws IOException {
         ByteBuffer value = ByteBuffer.allocate(MEMBERSHIPS_MAX * (8 + 4 + Membership.ENCODED_BYTES_MAX));
-        for (IndexedMembership config : newest) {
+        for (IndexedMembership config : newestMemberships) {
             ByteBuffer members = config.membership().encode();
             value.putLong(config.index()).putInt(members.remaining()).put(members);
         }
         value.flip();
-        file.saveBoth(value);
+        file.saveToBothSlots(value);
     }
 
     private static Optional<List<IndexedMembership>> decode(ByteBuffer in) {

@@ -25,10 +25,10 @@ final class OpenSegmentLimiter {
      * @param all all segments of the log
      */
     void recordUse(LogSegment segment, List<LogSegment> all) throws IOException {
-        boolean opened = segment.lastUse == NEVER_USED;
+        boolean opened = segment.lastAccessSequence == NEVER_USED;
         long now = opened ? useCounter.incrementAndGet() : useCounter.get();
-        if (segment.lastUse != now) {
-            segment.lastUse = now;
+        if (segment.lastAccessSequence != now) {
+            segment.lastAccessSequence = now;
         }
         if (opened) {
             closeLeastRecentlyUsed(all);
@@ -39,7 +39,7 @@ final class OpenSegmentLimiter {
         // Copy the access times before sorting, because other readers keep changing them.
         List<LastAccess> open = all.stream()
                 .filter(LogSegment::isOpen)
-                .map(segment -> new LastAccess(segment, segment.lastUse))
+                .map(segment -> new LastAccess(segment, segment.lastAccessSequence))
                 .sorted(Comparator.comparingLong(LastAccess::lastUse))
                 .toList();
         for (LastAccess oldest : open.subList(0, Math.max(0, open.size() - FILES_MAX))) {

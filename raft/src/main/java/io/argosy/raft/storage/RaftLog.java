@@ -61,7 +61,7 @@ public interface RaftLog extends Closeable {
      * Returns the size of the trimmed segment files that are kept for reuse, which {@link #sizeBytes()} excludes.
      * Thread-safe.
      */
-    long spareBytes();
+    long spareSegmentBytes();
 
     /**
      * Frees disk space by immediately deleting all trimmed segment files that were kept for reuse. Called before a
@@ -97,7 +97,7 @@ public interface RaftLog extends Closeable {
      * Returns the index of the entry that lies {@code bytes} bytes after the start of the log, or the last index if the
      * log is smaller. The result is an estimate that assumes equally large entries within a segment. Thread-safe.
      */
-    long indexAfterBytes(long bytes);
+    long trimIndexToFreeBytes(long bytes);
 
     /**
      * Returns the first index of the segment that contains the given index. Peers use it to copy older entries one
@@ -122,7 +122,7 @@ public interface RaftLog extends Closeable {
      * entries come first, oldest first. They are followed by segments in which only redundant metadata (a header copy
      * or record trailer) is corrupt.
      */
-    List<IndexRange> repairRanges();
+    List<IndexRange> rangesToRepair();
 
     /** Returns the ranges of log entries that are known to be corrupt or missing on this disk. */
     List<CorruptRange> corruptRanges();

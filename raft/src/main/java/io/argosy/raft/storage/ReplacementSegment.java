@@ -28,16 +28,16 @@ public final class ReplacementSegment implements Closeable {
     private final Path directory;
     private final IndexRange range;
     private final SegmentedLog stagingLog;
-    private final long truncationsBefore;
+    private final long truncationCountAtStart;
     private long dirtyBytes;
 
     private ReplacementSegment(
-            Disk disk, Path directory, IndexRange range, SegmentedLog stagingLog, long truncationsBefore) {
+            Disk disk, Path directory, IndexRange range, SegmentedLog stagingLog, long truncationCountAtStart) {
         this.disk = disk;
         this.directory = directory;
         this.range = range;
         this.stagingLog = stagingLog;
-        this.truncationsBefore = truncationsBefore;
+        this.truncationCountAtStart = truncationCountAtStart;
     }
 
     static ReplacementSegment begin(
@@ -55,7 +55,7 @@ public final class ReplacementSegment implements Closeable {
                         files.disk(),
                         directory,
                         Long.MAX_VALUE / 2,
-                        files.epochs(),
+                        files.segmentEpochGenerator(),
                         new SpareSegmentPool(files.disk(), directory, files.segmentBytes())),
                 range.from() - 1,
                 prevTerm,
@@ -100,8 +100,8 @@ public final class ReplacementSegment implements Closeable {
         return stagingLog;
     }
 
-    long truncationsBefore() {
-        return truncationsBefore;
+    long truncationCountAtStart() {
+        return truncationCountAtStart;
     }
 
     /** Deletes the temporary files. */

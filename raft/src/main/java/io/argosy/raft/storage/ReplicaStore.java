@@ -103,19 +103,19 @@ public interface ReplicaStore extends Closeable {
      * the log entry with that membership may be missing. Must be called on the log writer thread; the change is durable
      * on return. If the process stops before {@link #discardSnapshot()} is called, the next startup repeats this step.
      */
-    void keepLog(SnapshotManifest snapshot) throws IOException;
+    void recordSnapshotKeepingLog(SnapshotManifest snapshot) throws IOException;
 
     /** Durably deletes the snapshot, after it was installed or found to be obsolete. */
     void discardSnapshot() throws IOException;
 
     /**
      * Starts building a segment file from fetched entries. The range is either a segment to repair, from
-     * {@link RaftLog#repairRanges()}, or older entries that end just before {@link RaftLog#firstIndex()}. Only one such
+     * {@link RaftLog#rangesToRepair()}, or older entries that end just before {@link RaftLog#firstIndex()}. Only one such
      * segment can be built at a time, on a single thread.
      *
      * @param prevTerm the term of the entry before the range
      */
-    ReplacementSegment beginReplacement(IndexRange range, long prevTerm) throws IOException;
+    ReplacementSegment beginReplacementSegment(IndexRange range, long prevTerm) throws IOException;
 
     /**
      * Moves a finished replacement segment into the log. Writer thread only; durable on return.
@@ -155,5 +155,5 @@ public interface ReplicaStore extends Closeable {
      * Prepares the snapshot in {@link #checkpointDirectory()} for download by peers. Reads all its files to compute
      * their checksums.
      */
-    OutgoingSnapshot offerSnapshot(long index) throws IOException;
+    OutgoingSnapshot prepareOutgoingSnapshot(long index) throws IOException;
 }

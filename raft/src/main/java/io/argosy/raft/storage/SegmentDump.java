@@ -43,7 +43,7 @@ public final class SegmentDump {
     /** Non-zero data after the last record: a torn or corrupt write, or the old contents of a reused file. */
     public record TrailingData(long position) implements DumpItem {}
 
-    private static final int WINDOW_BYTES = 1 << 20;
+    private static final int READ_WINDOW_BYTES = 1 << 20;
 
     private final Disk.DiskFile file;
     private final Consumer<DumpItem> sink;
@@ -92,7 +92,7 @@ public final class SegmentDump {
                 reportCorrupt(position, "does not follow the record before it");
             }
             chain = batch.get().crc();
-            record(position, batch.get());
+            dumpRecord(position, batch.get());
             position += batch.get().recordBytes();
         }
     }
@@ -111,7 +111,7 @@ public final class SegmentDump {
         return buffer.clear();
     }
 
-    private void record(long position, SegmentRecordHeader batch) throws IOException {
+    private void dumpRecord(long position, SegmentRecordHeader batch) throws IOException {
         if (batch.kind() == SegmentRecordHeader.RecordKind.TRUNCATE) {
             sink.accept(new Truncation(position, batch.firstIndex()));
             return;
@@ -149,8 +149,8 @@ public final class SegmentDump {
 
     /** Returns whether the range contains only zeros, as preallocated space does. */
     private boolean isZero(long from, long to) throws IOException {
-        for (long at = from; at < to; at += WINDOW_BYTES) {
-            ByteBuffer bytes = load(at, (int) Math.min(WINDOW_BYTES, to - at));
+        for (long at = from; at < to; at += READ_WINDOW_BYTES) {
+            ByteBuffer bytes = load(at, (int) Math.min(READ_WINDOW_BYTES, to - at));
             while (bytes.hasRemaining()) {
                 if (bytes.get() != 0) {
                     return false;

@@ -19,25 +19,26 @@ final class SegmentDurabilityRewriter {
 
     static final String BACKUP_FILE = "rewrite";
     private static final int MAGIC = 0x41524757;
-    private static final int HEAD_BYTES = 24;
+    private static final int BACKUP_HEADER_BYTES = 24;
     /** The maximum bytes that are copied and rewritten in one step. */
-    private static final int BYTES_MAX = 1 << 20;
+    private static final int REWRITE_BYTES_MAX = 1 << 20;
 
     private SegmentDurabilityRewriter() {}
 
     /** Writes a byte range of the segment file back in place and fsyncs it, so that the range is durable on return. */
     static void run(Disk disk, Path directory, Disk.DiskFile file, long epoch, long from, long to) throws IOException {
-        ByteBuffer aside = ByteBuffer.allocate(HEAD_BYTES + (int) Math.min(BYTES_MAX, Math.max(0, to - from)) + 4);
+        ByteBuffer aside = ByteBuffer.allocate(
+                BACKUP_HEADER_BYTES + (int) Math.min(REWRITE_BYTES_MAX, Math.max(0, to - from)) + 4);
         long at = from;
         while (at < to) {
-            int wanted = (int) Math.min(BYTES_MAX, to - at);
-            aside.clear().position(HEAD_BYTES).limit(HEAD_BYTES + wanted);
+            int wanted = (int) Math.min(REWRITE_BYTES_MAX, to - at);
+            aside.clear().position(BACKUP_HEADER_BYTES).limit(BACKUP_HEADER_BYTES + wanted);
             // The read may be short, because the padding after the last record may be missing.
             int count = file.readFully(aside, at);
             if (count == 0) {
                 break;
             }
-            aside.clear().putInt(MAGIC).putLong(epoch).putLong(at).putInt(count).position(HEAD_BYTES + count);
+            aside.clear().putInt(MAGIC).putLong(epoch).putLong(at).putInt(count).position(BACKUP_HEADER_BYTES + count);
             aside.putInt(Checksums.of(aside, 0, aside.position())).flip();
             saveBackup(disk, directory, aside);
             write(file, aside, at, count);
@@ -59,7 +60,7 @@ final class SegmentDurabilityRewriter {
     }
 
     private static void write(Disk.DiskFile file, ByteBuffer aside, long at, int count) throws IOException {
-        ByteBuffer bytes = aside.duplicate().position(HEAD_BYTES).limit(HEAD_BYTES + count);
+        ByteBuffer bytes = aside.duplicate().position(BACKUP_HEADER_BYTES).limit(BACKUP_HEADER_BYTES + count);
         file.write(new ByteBuffer[] {bytes}, 1, at);
         file.force();
     }
@@ -68,17 +69,17 @@ final class SegmentDurabilityRewriter {
      * Returns the backup file's contents if a crash interrupted a rewrite. The caller then calls {@link #resumeRewrite} for
      * each segment, and finally {@link #deleteBackup}.
      */
-    static Optional<ByteBuffer> interruptedRewrite(Disk disk, Path directory) throws IOException {
+    static Optional<ByteBuffer> loadInterruptedRewrite(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(BACKUP_FILE);
         if (!disk.exists(path)) {
             return Optional.empty();
         }
         ByteBuffer found = AtomicFile.load(disk, path);
         int end = found.remaining() - 4;
-        boolean whole = end > HEAD_BYTES
+        boolean whole = end > BACKUP_HEADER_BYTES
                 && found.getInt(end) == Checksums.of(found, 0, end)
                 && found.getInt(0) == MAGIC
-                && found.getInt(20) == end - HEAD_BYTES;
+                && found.getInt(20) == end - BACKUP_HEADER_BYTES;
         return whole ? Optional.of(found) : Optional.empty();
     }
 

@@ -35,9 +35,9 @@ record SegmentHeader(
         static final PreviousSegment REPLACEMENT_MARKER = new PreviousSegment(0, 0, TruncationSummary.UNKNOWN);
     }
 
-    static final int COPY_BYTES = 4096;
+    static final int BYTES_PER_HEADER_COPY = 4096;
     /** The combined size of the two copies of the header that start a segment file. The first record begins here. */
-    static final int BYTES = 2 * COPY_BYTES;
+    static final int BYTES = 2 * BYTES_PER_HEADER_COPY;
 
     private static final int MAGIC = 0x41524753;
     private static final int VERSION = 1;
@@ -52,9 +52,9 @@ record SegmentHeader(
     }
 
     ByteBuffer encode() {
-        ByteBuffer copy = ByteBuffer.allocate(COPY_BYTES);
+        ByteBuffer copy = ByteBuffer.allocate(BYTES_PER_HEADER_COPY);
         ByteBuffer members = config.map(c -> c.membership().encode()).orElse(ByteBuffer.allocate(0));
-        if (members.remaining() > COPY_BYTES - FIXED_BYTES - 4) {
+        if (members.remaining() > BYTES_PER_HEADER_COPY - FIXED_BYTES - 4) {
             throw new IllegalStateException("membership of " + members.remaining() + " bytes");
         }
         copy.putInt(MAGIC)
@@ -68,7 +68,8 @@ record SegmentHeader(
         copy.putLong(config.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members);
-        copy.putInt(COPY_BYTES - 4, Checksums.of(copy, 0, COPY_BYTES - 4)).clear();
+        copy.putInt(BYTES_PER_HEADER_COPY - 4, Checksums.of(copy, 0, BYTES_PER_HEADER_COPY - 4))
+                .clear();
         return ByteBuffer.allocate(BYTES).put(copy.duplicate()).put(copy).flip();
     }
 
@@ -77,18 +78,20 @@ record SegmentHeader(
         return first.isPresent() ? first : read(file, 1);
     }
 
-    static boolean copiesIntact(Disk.DiskFile file) throws IOException {
+    static boolean areBothCopiesIntact(Disk.DiskFile file) throws IOException {
         Optional<SegmentHeader> first = read(file, 0);
         return first.isPresent() && first.equals(read(file, 1));
     }
 
     private static Optional<SegmentHeader> read(Disk.DiskFile file, int copy) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(COPY_BYTES);
-        return file.readFully(bytes, (long) copy * COPY_BYTES) == COPY_BYTES ? decode(bytes.flip()) : Optional.empty();
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES_PER_HEADER_COPY);
+        return file.readFully(bytes, (long) copy * BYTES_PER_HEADER_COPY) == BYTES_PER_HEADER_COPY
+                ? decode(bytes.flip())
+                : Optional.empty();
     }
 
     private static Optional<SegmentHeader> decode(ByteBuffer in) {
-        if (in.getInt(COPY_BYTES - 4) != Checksums.of(in, 0, COPY_BYTES - 4)
+        if (in.getInt(BYTES_PER_HEADER_COPY - 4) != Checksums.of(in, 0, BYTES_PER_HEADER_COPY - 4)
                 || in.getInt() != MAGIC
                 || in.getInt() != VERSION) {
             return Optional.empty();

@@ -23,7 +23,7 @@ final class SegmentPreallocator implements Closeable {
      * Zeros are written at least this many chunks ahead of the log's write position. A chunk is the amount zeroed in
      * one step, 1 MiB with the default segment size.
      */
-    private static final int GAP_CHUNKS_MIN = 4;
+    private static final int CHUNKS_AHEAD_OF_WRITER_MIN = 4;
     /**
      * How far ahead of the write position the file is preallocated, in chunks. A chunk is 1 MiB with the default
      * segment size.
@@ -33,18 +33,18 @@ final class SegmentPreallocator implements Closeable {
      * Preallocation pauses if the log grows by more than this many bytes between two preallocation steps. Steps are 100
      * ms apart, so that is 10 MiB/s. A writer that fast does not benefit from preallocation.
      */
-    private static final int BURST_BYTES = 1 << 20;
+    private static final int WRITE_BURST_THRESHOLD_BYTES = 1 << 20;
     /** After a burst, preallocation resumes once the write rate has been low for this many steps of 100 ms. */
     private static final int COOLDOWN_STEPS = 5;
     /** Preallocation stops when the free disk space falls below this, to leave the remaining space for log entries. */
     private static final long USABLE_BYTES_MIN = 512L << 20;
 
     private final Disk.DiskFile file;
-    private final long limit;
+    private final long fileBytesMax;
     private final long chunkBytes;
     private long zeroedPosition;
     private long writtenPosition;
-    private long lastPosition;
+    private long writtenPositionAtLastStep;
     private int cooldownSteps;
     private long zeroingStart = -1;
     private boolean closed;
@@ -54,13 +54,13 @@ final class SegmentPreallocator implements Closeable {
      *
      * @param file a second handle of the segment, which {@link #close} closes
      */
-    SegmentPreallocator(Disk.DiskFile file, long writtenPosition, long zeroedPosition, long limit) {
+    SegmentPreallocator(Disk.DiskFile file, long writtenPosition, long zeroedPosition, long fileBytesMax) {
         this.file = file;
         this.writtenPosition = writtenPosition;
-        this.lastPosition = writtenPosition;
+        this.writtenPositionAtLastStep = writtenPosition;
         this.zeroedPosition = Math.max(writtenPosition, zeroedPosition);
-        this.limit = limit;
-        this.chunkBytes = chunkBytes(limit);
+        this.fileBytesMax = fileBytesMax;
+        this.chunkBytes = chunkBytes(fileBytesMax);
     }
 
     /**
@@ -107,23 +107,24 @@ final class SegmentPreallocator implements Closeable {
     boolean step(ByteBuffer zeros, long usableBytes) throws IOException {
         long from;
         synchronized (this) {
-            cooldownSteps =
-                    writtenPosition - lastPosition > BURST_BYTES ? COOLDOWN_STEPS : Math.max(0, cooldownSteps - 1);
-            lastPosition = writtenPosition;
+            cooldownSteps = writtenPosition - writtenPositionAtLastStep > WRITE_BURST_THRESHOLD_BYTES
+                    ? COOLDOWN_STEPS
+                    : Math.max(0, cooldownSteps - 1);
+            writtenPositionAtLastStep = writtenPosition;
             if (cooldownSteps > 0) {
                 return true;
             }
             from = zeroedPosition > writtenPosition
                     ? zeroedPosition
-                    : align(writtenPosition + GAP_CHUNKS_MIN * chunkBytes);
+                    : align(writtenPosition + CHUNKS_AHEAD_OF_WRITER_MIN * chunkBytes);
             if (closed
                     || from - writtenPosition >= AHEAD_CHUNKS * chunkBytes
-                    || from + chunkBytes > limit
+                    || from + chunkBytes > fileBytesMax
                     || usableBytes < USABLE_BYTES_MIN) {
                 return false;
             }
-            if (from - writtenPosition < GAP_CHUNKS_MIN * chunkBytes) {
-                from = align(writtenPosition + GAP_CHUNKS_MIN * chunkBytes);
+            if (from - writtenPosition < CHUNKS_AHEAD_OF_WRITER_MIN * chunkBytes) {
+                from = align(writtenPosition + CHUNKS_AHEAD_OF_WRITER_MIN * chunkBytes);
             }
             zeroingStart = from;
         }

@@ -16,11 +16,11 @@ final class SegmentReader {
      * The maximum distance in bytes from the last entry of one record (a batch of entries) to the first entry of the
      * next. It consists of a record trailer, padding and a record header.
      */
-    private static final int EDGE_BYTES_MAX =
+    private static final int RECORD_FRAMING_BYTES_MAX =
             SegmentRecordHeader.TRAILER_BYTES + SegmentRecordHeader.SECTOR_BYTES + SegmentRecordHeader.HEADER_BYTES;
 
     /** Requested entries that are at most this many bytes apart in the file are fetched with a single read. */
-    private static final long GAP_BYTES_MAX = 64 << 10;
+    private static final long COALESCED_READ_GAP_BYTES_MAX = 64 << 10;
 
     /**
      * If two positions in the sparse index are further apart than this, the entry headers between them are scanned to
@@ -28,25 +28,25 @@ final class SegmentReader {
      */
     private static final long INDEX_GAP_BYTES_MAX = 4L * SegmentIndex.INTERVAL_BYTES;
 
-    private static final int WINDOW_BYTES = 16 << 10;
+    private static final int READ_WINDOW_BYTES = 16 << 10;
 
     private final LogSegment segment;
-    private final boolean active;
-    private String problem = "";
+    private final boolean segmentIsActive;
+    private String corruptionDetail = "";
 
     /**
      * Creates a reader.
      *
-     * @param active whether the segment is still being appended to
+     * @param segmentIsActive whether the segment is still being appended to
      */
-    SegmentReader(LogSegment segment, boolean active) {
+    SegmentReader(LogSegment segment, boolean segmentIsActive) {
         this.segment = segment;
-        this.active = active;
+        this.segmentIsActive = segmentIsActive;
     }
 
     /** Returns the reason why the last read returned no entries. */
-    String problem() {
-        return problem;
+    String corruptionDetail() {
+        return corruptionDetail;
     }
 
     /** Reads consecutive entries into one shared buffer. Returns an empty list if the first entry is corrupt. */
@@ -72,13 +72,13 @@ final class SegmentReader {
                     break;
                 }
                 if (at + buffer.remaining() >= end) {
-                    problem = "an entry reaches beyond the end of the segment at position " + at;
+                    corruptionDetail = "an entry reaches beyond the end of the segment at position " + at;
                     break;
                 }
                 int ask = (int) Math.min(Math.max(need, wanted), end - at);
                 buffer = load(at, ask, end);
                 if (buffer.remaining() < ask) {
-                    problem = "the file ends inside an entry at position " + at;
+                    corruptionDetail = "the file ends inside an entry at position " + at;
                     break;
                 }
                 continue;
@@ -86,14 +86,14 @@ final class SegmentReader {
             int frame = buffer.position();
             if (expected < fromIndex) {
                 if (!headerMatches(buffer, expected)) {
-                    problem = "header at position " + at;
+                    corruptionDetail = "header at position " + at;
                     break;
                 }
                 buffer.position(frame + need);
             } else {
                 if (!(LogEntry.decode(buffer) instanceof LogEntry.DecodeResult.Complete whole)
                         || whole.entry().index() != expected) {
-                    problem = "entry at position " + at;
+                    corruptionDetail = "entry at position " + at;
                     break;
                 }
                 if (CorruptRanges.covers(corruptRanges, expected)) {
@@ -120,7 +120,7 @@ final class SegmentReader {
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         // Use direct I/O only for sealed segments, because a direct read of the active segment would block the writer.
-        Disk.PositionalReader source = active ? segment.file() : segment.file()::readUncached;
+        Disk.PositionalReader source = segmentIsActive ? segment.file() : segment.file()::readUncached;
         List<LogEntry> result = new ArrayList<>(Math.min(to - from, 64));
         int next = from;
         while (next < to) {
@@ -135,7 +135,7 @@ final class SegmentReader {
                     break;
                 }
                 last = segment.index.locate(indexes[groupTo]);
-                if (last.position() - groupEnd > GAP_BYTES_MAX
+                if (last.position() - groupEnd > COALESCED_READ_GAP_BYTES_MAX
                         || Math.min(end, last.nextPosition()) - place.position() > room.remaining()) {
                     break;
                 }
@@ -159,7 +159,7 @@ final class SegmentReader {
             ByteBuffer bytes = room.slice(room.position(), (int) (groupEnd - place.position()));
             fillBuffer(bytes, source, place.position());
             room.position(room.position() + bytes.capacity());
-            decodeSelected(bytes.flip(), place, indexes, next, groupTo, corruptRanges, result);
+            decodeRequestedEntries(bytes.flip(), place, indexes, next, groupTo, corruptRanges, result);
             if (result.size() - found < wanted) {
                 break;
             }
@@ -181,9 +181,9 @@ final class SegmentReader {
         if (exact || stop - at <= INDEX_GAP_BYTES_MAX) {
             return place;
         }
-        ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
+        ByteBuffer window = ByteBuffer.allocate(READ_WINDOW_BYTES);
         while (at < stop) {
-            window.clear().limit((int) Math.min(WINDOW_BYTES, stop - at));
+            window.clear().limit((int) Math.min(READ_WINDOW_BYTES, stop - at));
             fillBuffer(window, segment.file(), at);
             window.flip();
             long seen = expected;
@@ -214,7 +214,7 @@ final class SegmentReader {
      * Decodes the entries with the requested log indexes from the buffer into {@code result}. Stops at the first
      * incomplete or corrupt entry.
      */
-    private static void decodeSelected(
+    private static void decodeRequestedEntries(
             ByteBuffer buffer,
             SegmentIndex.ReadPosition place,
             long[] indexes,
@@ -293,11 +293,11 @@ final class SegmentReader {
      */
     private static int frameBytes(ByteBuffer buffer) {
         if (buffer.remaining() < LogEntry.HEADER_BYTES) {
-            return EDGE_BYTES_MAX;
+            return RECORD_FRAMING_BYTES_MAX;
         }
         int payloadBytes = buffer.getInt(buffer.position());
         if (payloadBytes == SegmentRecordHeader.HEADER_MAGIC || payloadBytes == SegmentRecordHeader.TRAILER_MAGIC) {
-            return EDGE_BYTES_MAX;
+            return RECORD_FRAMING_BYTES_MAX;
         }
         return payloadBytes < 0 || payloadBytes > LogEntry.PAYLOAD_BYTES_MAX
                 ? LogEntry.HEADER_BYTES

@@ -9,24 +9,24 @@ import java.util.Optional;
  * is in {@code package-info}.
  *
  * @param bodyBytes the number of bytes between the header and the trailer
- * @param count the number of entries in the body
+ * @param entryCount the number of entries in the body
  * @param firstIndex the index of the first entry, or for {@link RecordKind#TRUNCATE} the first index that is removed
  * @param prevChainCrc the {@code crc} of the previous record
  * @param unsyncedBytes the number of bytes directly before this record that still awaited an fsync when it was written
- * @param headersCrc the checksum of all entry headers
+ * @param entryHeadersCrc the checksum of all entry headers
  * @param truncations the truncations in this segment so far, including this record
  * @param crc the checksum of this header, seeded with the segment's random ID (its epoch) and the file position
  */
 record SegmentRecordHeader(
         RecordKind kind,
-        boolean hasConfig,
+        boolean hasMembershipEntry,
         int bodyBytes,
-        int count,
+        int entryCount,
         long firstIndex,
         long term,
         int prevChainCrc,
         int unsyncedBytes,
-        int headersCrc,
+        int entryHeadersCrc,
         TruncationSummary truncations,
         int crc) {
 
@@ -80,7 +80,7 @@ record SegmentRecordHeader(
 
     /** Returns the last index of the log after this record. */
     long lastIndex() {
-        return kind == RecordKind.TRUNCATE ? firstIndex - 1 : firstIndex + count - 1;
+        return kind == RecordKind.TRUNCATE ? firstIndex - 1 : firstIndex + entryCount - 1;
     }
 
     /**
@@ -114,17 +114,17 @@ record SegmentRecordHeader(
         target.putInt(at, HEADER_MAGIC)
                 .put(at + 4, VERSION)
                 .put(at + 5, kind.code)
-                .putShort(at + 6, (short) (hasConfig ? FLAG_CONFIG : 0))
+                .putShort(at + 6, (short) (hasMembershipEntry ? FLAG_CONFIG : 0))
                 .putInt(at + 8, bodyBytes)
-                .putInt(at + 12, count)
+                .putInt(at + 12, entryCount)
                 .putLong(at + 16, firstIndex)
                 .putLong(at + 24, term)
                 .putInt(at + 32, prevChainCrc)
                 .putInt(at + 36, unsyncedBytes)
-                .putInt(at + 40, headersCrc)
+                .putInt(at + 40, entryHeadersCrc)
                 .putInt(at + 44, truncations.count())
                 .putLong(at + 48, truncations.lowestIndex());
-        int headCrc = checksums.seeded(epoch, position, target, at, HEADER_BYTES - 4);
+        int headCrc = checksums.seededCrc(epoch, position, target, at, HEADER_BYTES - 4);
         target.putInt(at + HEADER_BYTES - 4, headCrc);
         return headCrc;
     }
@@ -144,12 +144,12 @@ record SegmentRecordHeader(
                 .putLong(at + 8, lastIndex)
                 .putLong(at + 16, term)
                 .putInt(at + 24, headCrc);
-        target.putInt(at + 28, checksums.seeded(epoch, position, target, at, TRAILER_BYTES - 4));
+        target.putInt(at + 28, checksums.seededCrc(epoch, position, target, at, TRAILER_BYTES - 4));
     }
 
     static Optional<SegmentRecordHeader> decode(ByteBuffer in, int at, Checksums checksums, long epoch, long position) {
         if (in.getInt(at) != HEADER_MAGIC
-                || in.getInt(at + HEADER_BYTES - 4) != checksums.seeded(epoch, position, in, at, HEADER_BYTES - 4)
+                || in.getInt(at + HEADER_BYTES - 4) != checksums.seededCrc(epoch, position, in, at, HEADER_BYTES - 4)
                 || in.get(at + 4) != VERSION) {
             return Optional.empty();
         }
@@ -174,9 +174,9 @@ record SegmentRecordHeader(
     /**
      * The trailer at the end of a record, which identifies the record if its header is corrupt.
      *
-     * @param headCrc a copy of the checksum of the record's header
+     * @param recordHeaderCrc a copy of the checksum of the record's header
      */
-    record RecordTrailer(int unpaddedBytes, long lastIndex, long term, int headCrc) {
+    record RecordTrailer(int unpaddedBytes, long lastIndex, long term, int recordHeaderCrc) {
 
         int recordBytes() {
             return paddedSize(unpaddedBytes);
@@ -184,7 +184,7 @@ record SegmentRecordHeader(
 
         static Optional<RecordTrailer> decode(ByteBuffer in, int at, Checksums checksums, long epoch, long position) {
             if (in.getInt(at) != TRAILER_MAGIC
-                    || in.getInt(at + 28) != checksums.seeded(epoch, position, in, at, TRAILER_BYTES - 4)) {
+                    || in.getInt(at + 28) != checksums.seededCrc(epoch, position, in, at, TRAILER_BYTES - 4)) {
                 return Optional.empty();
             }
             return Optional.of(

@@ -10,7 +10,7 @@ import java.util.OptionalInt;
 
 /**
  * Appends log entries to the active segment file, in batches called records ({@link SegmentRecordHeader}). Only the
- * log's writer thread may use this class. Readers see new records only after {@link #publish}.
+ * log's writer thread may use this class. Readers see new records only after {@link #publishToReaders}.
  */
 final class SegmentRecordWriter {
 
@@ -35,10 +35,10 @@ final class SegmentRecordWriter {
      * For direct I/O, the slice is placed so that block boundaries in the file coincide with block boundaries in
      * memory.
      */
-    private ByteBuffer staging = stagingMemory;
+    private ByteBuffer stagingBuffer = stagingMemory;
 
     /** The alignment of direct I/O, or empty if the current append goes through the page cache. */
-    private OptionalInt directBlockBytes = OptionalInt.empty();
+    private OptionalInt directIoBlockBytes = OptionalInt.empty();
 
     private boolean directIoAllowed = true;
 
@@ -48,7 +48,7 @@ final class SegmentRecordWriter {
     private LogSegment segment;
     private SegmentPreallocator preallocator;
 
-    /** Where the next record is written. Ahead of the end that readers see until {@link #publish} is called. */
+    /** Where the next record is written. Ahead of the end that readers see until {@link #publishToReaders} is called. */
     private long position;
 
     /** The position up to which the segment is durable; {@code syncedPosition <= position}. */
@@ -66,7 +66,7 @@ final class SegmentRecordWriter {
     }
 
     /** Directs all further appends to the end of the given segment. */
-    void switchTo(LogSegment next, SegmentPreallocator nextZeroAhead) {
+    void switchToSegment(LogSegment next, SegmentPreallocator nextZeroAhead) {
         segment = next;
         preallocator = nextZeroAhead;
         seekToEnd();
@@ -116,7 +116,8 @@ final class SegmentRecordWriter {
         startPosition = position;
         startChainCrc = chainCrc;
         points.clear();
-        directBlockBytes = directIoAllowed ? segment.file().directBlockBytes(bytesOf(entries)) : OptionalInt.empty();
+        directIoBlockBytes =
+                directIoAllowed ? segment.file().directIoBlockBytes(bytesOf(entries)) : OptionalInt.empty();
         resetStaging(0);
         int from = 0;
         while (from < entries.size()) {
@@ -140,54 +141,54 @@ final class SegmentRecordWriter {
      * this buffer so that an append normally needs only one write.
      */
     private void ensureCapacity(int recordBytes) throws IOException {
-        if (recordBytes <= staging.remaining()) {
+        if (recordBytes <= stagingBuffer.remaining()) {
             return;
         }
-        int wanted = staging.position() + recordBytes;
+        int wanted = stagingBuffer.position() + recordBytes;
         if (wanted > STAGING_BYTES_MAX) {
             flushStaging();
             wanted = recordBytes;
         }
-        if (wanted > staging.capacity()) {
-            ByteBuffer staged = staging.flip();
+        if (wanted > stagingBuffer.capacity()) {
+            ByteBuffer staged = stagingBuffer.flip();
             resetStaging(Math.max(wanted, Math.min(STAGING_BYTES_MAX, Integer.highestOneBit(wanted) * 2)));
-            staging.put(staged);
+            stagingBuffer.put(staged);
         }
     }
 
     /**
-     * Replaces {@link #staging} with an empty buffer of at least this capacity. For direct I/O, the buffer is aligned
+     * Replaces {@link #stagingBuffer} with an empty buffer of at least this capacity. For direct I/O, the buffer is aligned
      * for a write at the current file {@link #position}.
      */
     private void resetStaging(int capacityMin) {
-        int alignment = directBlockBytes.orElse(1);
+        int alignment = directIoBlockBytes.orElse(1);
         if (stagingMemory.capacity() < capacityMin + alignment) {
             stagingMemory = ByteBuffer.allocateDirect(capacityMin + alignment);
         }
         int offset = Math.floorMod(position - stagingMemory.alignmentOffset(0, alignment), alignment);
-        staging = stagingMemory.slice(offset, stagingMemory.capacity() - alignment);
+        stagingBuffer = stagingMemory.slice(offset, stagingMemory.capacity() - alignment);
     }
 
     private void putRecord(List<LogEntry> entries, int from, int to, int bodyBytes) {
-        int start = staging.position();
+        int start = stagingBuffer.position();
         long recordPosition = position + start;
         int at = start + SegmentRecordHeader.HEADER_BYTES;
         boolean hasConfig = false;
-        staging.position(at);
+        stagingBuffer.position(at);
         for (int i = from; i < to; i++) {
             LogEntry entry = entries.get(i);
             hasConfig |= entry.type() == EntryType.CONFIG;
-            points.maybeAdd(entry.index(), i == from ? recordPosition : position + staging.position());
-            entry.encodeHeader(staging);
-            staging.put(entry.payload());
+            points.maybeAdd(entry.index(), i == from ? recordPosition : position + stagingBuffer.position());
+            entry.encodeHeader(stagingBuffer);
+            stagingBuffer.put(entry.payload());
         }
         checksums.reset();
         for (int i = from; i < to; i++) {
-            checksums.add(staging, at, LogEntry.HEADER_BYTES);
+            checksums.add(stagingBuffer, at, LogEntry.HEADER_BYTES);
             at += entries.get(i).frameBytes();
         }
         LogEntry first = entries.get(from);
-        staging.limit(staging.capacity());
+        stagingBuffer.limit(stagingBuffer.capacity());
         int crc = new SegmentRecordHeader(
                         SegmentRecordHeader.RecordKind.ENTRIES,
                         hasConfig,
@@ -200,9 +201,9 @@ final class SegmentRecordWriter {
                         checksums.value(),
                         segment.truncations,
                         0)
-                .encode(staging, start, checksums, segment.header.epoch(), recordPosition);
+                .encode(stagingBuffer, start, checksums, segment.header.epoch(), recordPosition);
         SegmentRecordHeader.encodeTrailer(
-                staging,
+                stagingBuffer,
                 at,
                 checksums,
                 segment.header.epoch(),
@@ -211,23 +212,23 @@ final class SegmentRecordWriter {
                 entries.get(to - 1).index(),
                 first.term(),
                 crc);
-        staging.position(at + SegmentRecordHeader.TRAILER_BYTES);
+        stagingBuffer.position(at + SegmentRecordHeader.TRAILER_BYTES);
         int padding = SegmentRecordHeader.paddedSize(bodyBytes + SegmentRecordHeader.OVERHEAD_BYTES)
                 - bodyBytes
                 - SegmentRecordHeader.OVERHEAD_BYTES;
-        staging.put(PAGE_OF_ZEROS, 0, padding);
+        stagingBuffer.put(PAGE_OF_ZEROS, 0, padding);
         chainCrc = crc;
     }
 
     private void flushStaging() throws IOException {
-        int bytes = staging.position();
+        int bytes = stagingBuffer.position();
         if (bytes > 0) {
             padLastPage(position + bytes);
-            preallocator.beforeWrite(position + staging.position());
-            if (directBlockBytes.isPresent()) {
-                writeMostlyDirect(bytes, directBlockBytes.getAsInt());
+            preallocator.beforeWrite(position + stagingBuffer.position());
+            if (directIoBlockBytes.isPresent()) {
+                writeUsingDirectIo(bytes, directIoBlockBytes.getAsInt());
             } else {
-                writeBuffered(0, staging.position());
+                writeBuffered(0, stagingBuffer.position());
             }
             position += bytes;
         }
@@ -244,21 +245,21 @@ final class SegmentRecordWriter {
      * blocks. The first block may contain fsynced data that a torn direct write could destroy (R63). The last block
      * must stay cached, or the next append would have to read it from disk.
      */
-    private void writeMostlyDirect(int recordBytes, int blockBytes) throws IOException {
+    private void writeUsingDirectIo(int recordBytes, int blockBytes) throws IOException {
         int from = Math.floorMod(-position, blockBytes);
         int to = recordBytes - Math.floorMod(position + recordBytes, blockBytes);
         if (to <= from) {
-            writeBuffered(0, staging.position());
+            writeBuffered(0, stagingBuffer.position());
             return;
         }
         writeBuffered(0, from);
-        preallocator.writeDirect(segment.file(), staging.slice(from, to - from), position + from);
-        writeBuffered(to, staging.position());
+        preallocator.writeDirect(segment.file(), stagingBuffer.slice(from, to - from), position + from);
+        writeBuffered(to, stagingBuffer.position());
     }
 
     private void writeBuffered(int from, int to) throws IOException {
         if (to > from) {
-            writeBuffers[0] = staging.slice(from, to - from);
+            writeBuffers[0] = stagingBuffer.slice(from, to - from);
             segment.file().write(writeBuffers, 1, position + from);
         }
     }
@@ -270,7 +271,7 @@ final class SegmentRecordWriter {
     private void padLastPage(long end) {
         int missing = (int) (-end & (PAGE_BYTES - 1));
         if (preallocator.isAllocatedTo(end + missing)) {
-            staging.put(PAGE_OF_ZEROS, 0, missing);
+            stagingBuffer.put(PAGE_OF_ZEROS, 0, missing);
         }
     }
 
@@ -283,7 +284,7 @@ final class SegmentRecordWriter {
     }
 
     /** Makes the written records visible to readers of the segment. */
-    void publish(long lastIndex) {
+    void publishToReaders(long lastIndex) {
         points.moveTo(segment.index);
         segment.chainCrc = chainCrc;
         segment.lastIndex = lastIndex;

@@ -36,13 +36,13 @@ final class SegmentScanner {
      * reused segment file would be searched. The limit exceeds the largest record, so that the search can get past one
      * destroyed record.
      */
-    private static final long SEARCH_BYTES = 64L << 20;
+    private static final long INTACT_RECORD_SEARCH_BYTES = 64L << 20;
 
     private final ScannedFile scanned;
     private final SegmentHeader header;
     private final DurabilityProof proof;
     private final long endPosition;
-    private final long bodiesFrom;
+    private final long verifyEntriesFromPosition;
     private final ReadBuffer readBuffer;
     private final Checksums checksums = new Checksums();
 
@@ -51,7 +51,7 @@ final class SegmentScanner {
     final List<IndexedMembership> memberships = new ArrayList<>();
     final List<CorruptRange> corruptRanges = new ArrayList<>();
     /** The corrupt ranges whose term is still known, because the header or trailer of their record is intact. */
-    final List<CorruptRange> knownTermRanges = new ArrayList<>();
+    final List<CorruptRange> corruptRangesWithKnownTerms = new ArrayList<>();
     /**
      * The corrupt ranges that may be torn writes, because there is no evidence that they were fsynced. They are kept,
      * because this replica may nevertheless have acknowledged them.
@@ -64,16 +64,16 @@ final class SegmentScanner {
     private SegmentRecordHeader.TruncationSummary truncations = SegmentRecordHeader.TruncationSummary.NONE;
     private boolean endsWithTruncation;
     private boolean trailerLost;
-    private long lostTo;
+    private long lastLostIndex;
 
     /**
      * The segment file to scan.
      *
      * @param name the file name to use in log and error messages
-     * @param proven whether the whole file is known to have been fsynced, so that an unreadable page counts as
+     * @param fullyFsynced whether the whole file is known to have been fsynced, so that an unreadable page counts as
      *     corruption
      */
-    record ScannedFile(Disk.DiskFile file, String name, boolean proven) {
+    record ScannedFile(Disk.DiskFile file, String name, boolean fullyFsynced) {
         ScannedFile(Disk.DiskFile file, String name) {
             this(file, name, false);
         }
@@ -95,16 +95,20 @@ final class SegmentScanner {
      * Creates a scanner that starts at the segment's first record.
      *
      * @param endPosition the file position at which to stop, at most the file size
-     * @param bodiesFrom the file position from which entries are verified too; before it, only record headers are read,
+     * @param verifyEntriesFromPosition the file position from which entries are verified too; before it, only record headers are read,
      *     and the entries are verified whenever they are read later
      */
     SegmentScanner(
-            ScannedFile scanned, SegmentHeader header, DurabilityProof proof, long endPosition, long bodiesFrom) {
+            ScannedFile scanned,
+            SegmentHeader header,
+            DurabilityProof proof,
+            long endPosition,
+            long verifyEntriesFromPosition) {
         this.scanned = scanned;
         this.header = header;
         this.proof = proof;
         this.endPosition = endPosition;
-        this.bodiesFrom = bodiesFrom;
+        this.verifyEntriesFromPosition = verifyEntriesFromPosition;
         this.readBuffer = new ReadBuffer(scanned, endPosition);
         this.nextIndex = header.firstIndex();
         this.chainCrc = header.previousSegment().chainCrc();
@@ -140,8 +144,8 @@ final class SegmentScanner {
      * Returns the last index of the entries that are lost at the end of the segment, or 0 if its end is readable. Those
      * entries follow {@link #lastIndex()}. They were durable once, but can no longer be read.
      */
-    long lostTo() {
-        return lostTo;
+    long lastLostIndex() {
+        return lastLostIndex;
     }
 
     /** Returns whether some record has a corrupt trailer but is otherwise intact. */
@@ -165,12 +169,12 @@ final class SegmentScanner {
         }
         return switch (batch.get().kind()) {
             case TRUNCATE -> applyTruncation(batch.get());
-            case ENTRIES -> entries(batch.get());
+            case ENTRIES -> scanEntriesRecord(batch.get());
         };
     }
 
     private Optional<SegmentRecordHeader> readHeader(long where) throws IOException {
-        readBuffer.readAheadBytes(where < bodiesFrom ? HEADER_READ_BYTES : ReadBuffer.BYTES);
+        readBuffer.readAheadBytes(where < verifyEntriesFromPosition ? HEADER_READ_BYTES : ReadBuffer.BYTES);
         ByteBuffer bytes = readBuffer.bytes(where, SegmentRecordHeader.HEADER_BYTES);
         readBuffer.readAheadBytes(ReadBuffer.BYTES);
         return SegmentRecordHeader.decode(bytes, readBuffer.offset(where), checksums, header.epoch(), where);
@@ -212,7 +216,7 @@ final class SegmentScanner {
         terms.removeIf(t -> t.firstIndex() >= from);
         memberships.removeIf(c -> c.index() >= from);
         CorruptRanges.truncateFrom(corruptRanges, from);
-        CorruptRanges.truncateFrom(knownTermRanges, from);
+        CorruptRanges.truncateFrom(corruptRangesWithKnownTerms, from);
         CorruptRanges.truncateFrom(possiblyTornRanges, from);
         nextIndex = from;
     }
@@ -224,7 +228,7 @@ final class SegmentScanner {
         endsWithTruncation = false;
     }
 
-    private void term(long firstIndex, long term) {
+    private void recordTermStart(long firstIndex, long term) {
         long last = terms.isEmpty()
                 ? header.prevTerm()
                 : terms.get(terms.size() - 1).term();
@@ -243,20 +247,20 @@ final class SegmentScanner {
         }
     }
 
-    private boolean entries(SegmentRecordHeader batch) throws IOException {
-        if (position + batch.recordBytes() <= bodiesFrom && !batch.hasConfig()) {
+    private boolean scanEntriesRecord(SegmentRecordHeader batch) throws IOException {
+        if (position + batch.recordBytes() <= verifyEntriesFromPosition && !batch.hasMembershipEntry()) {
             index.maybeAdd(batch.firstIndex(), position);
-            term(batch.firstIndex(), batch.term());
+            recordTermStart(batch.firstIndex(), batch.term());
             advancePast(batch);
             return true;
         }
         List<CorruptRange> bad = new ArrayList<>(0);
         List<IndexedMembership> found = new ArrayList<>(0);
         List<Long> frames = new ArrayList<>();
-        boolean followed = body(batch, bad, found, frames);
+        boolean followed = verifyRecordBody(batch, bad, found, frames);
         boolean trailer = readTrailer(position + batch.trailerOffset()).isPresent();
         if (!bad.isEmpty()) {
-            boolean synced = isProvenSynced(batch.recordBytes());
+            boolean synced = isKnownToBeFsynced(batch.recordBytes());
             if (!trailer && !synced) {
                 return false; // A torn write.
             }
@@ -264,13 +268,13 @@ final class SegmentScanner {
                 possiblyTornRanges.addAll(bad);
             }
             corruptRanges.addAll(bad);
-            knownTermRanges.addAll(bad);
+            corruptRangesWithKnownTerms.addAll(bad);
         }
         // Add the record to the sparse index only after ruling out a torn write. New entries will overwrite a torn
         // write, which would leave wrong positions in the index.
         addToIndex(batch, frames);
         memberships.addAll(found);
-        term(batch.firstIndex(), batch.term());
+        recordTermStart(batch.firstIndex(), batch.term());
         advancePast(batch);
         trailerLost |= bad.isEmpty() && !trailer;
         if (!followed || !trailer) {
@@ -288,7 +292,7 @@ final class SegmentScanner {
      * @param found receives the memberships of the record's configuration entries
      * @param frames receives the file positions of the entries that were parsed
      */
-    private boolean body(
+    private boolean verifyRecordBody(
             SegmentRecordHeader batch, List<CorruptRange> bad, List<IndexedMembership> found, List<Long> frames)
             throws IOException {
         long bodyStart = position + SegmentRecordHeader.HEADER_BYTES;
@@ -328,7 +332,7 @@ final class SegmentScanner {
             frames.add(bodyStart + frame - start);
             expected++;
         }
-        if (bad.isEmpty() && (checksums.value() != batch.headersCrc() || body.hasRemaining())) {
+        if (bad.isEmpty() && (checksums.value() != batch.entryHeadersCrc() || body.hasRemaining())) {
             bad.add(new CorruptRange(
                     scanned.name(),
                     batch.firstIndex(),
@@ -348,19 +352,20 @@ final class SegmentScanner {
     }
 
     /** Returns whether there is proof that at least some bytes after the current position were once durable. */
-    private boolean isProvenSynced(long skipBytes) throws IOException {
+    private boolean isKnownToBeFsynced(long skipBytes) throws IOException {
         return proof.syncedPosition() > position
-                || searchAfter(position + skipBytes).syncedPosition() > position;
+                || searchForIntactRecords(position + skipBytes).syncedPosition() > position;
     }
 
     private boolean onInvalidRecord() throws IOException {
-        SearchResult behind = searchAfter(position);
-        if (behind.ownTrailer().isPresent()) {
-            SegmentRecordHeader.RecordTrailer trailer = behind.ownTrailer().get();
+        SearchResult behind = searchForIntactRecords(position);
+        if (behind.invalidRecordTrailer().isPresent()) {
+            SegmentRecordHeader.RecordTrailer trailer =
+                    behind.invalidRecordTrailer().get();
             if (trailer.lastIndex() >= nextIndex) {
-                term(nextIndex, trailer.term());
+                recordTermStart(nextIndex, trailer.term());
                 markCorrupt(trailer.lastIndex(), "record header is corrupt at position " + position);
-                knownTermRanges.add(corruptRanges.get(corruptRanges.size() - 1));
+                corruptRangesWithKnownTerms.add(corruptRanges.get(corruptRanges.size() - 1));
                 if (behind.syncedPosition() <= position && proof.syncedPosition() <= position) {
                     possiblyTornRanges.add(corruptRanges.get(corruptRanges.size() - 1));
                 }
@@ -375,7 +380,7 @@ final class SegmentScanner {
                 truncations = truncations.withTruncation(nextIndex);
                 endsWithTruncation = true;
             }
-            chainCrc = trailer.headCrc();
+            chainCrc = trailer.recordHeaderCrc();
             return true;
         }
         if (behind.firstHeader().isPresent()
@@ -396,7 +401,7 @@ final class SegmentScanner {
             return true;
         }
         if (proof.syncedPosition() > position) {
-            lostTo = proof.lastIndex();
+            lastLostIndex = proof.lastIndex();
             applyLostTruncations(proof.truncations(), 0);
             if (proof.lastIndex() < lastIndex()) {
                 discardFrom(proof.lastIndex() + 1, position);
@@ -419,12 +424,12 @@ final class SegmentScanner {
     /**
      * The intact record headers and trailers found by searching past an invalid record.
      *
-     * @param ownTrailer the trailer of the invalid record itself
+     * @param invalidRecordTrailer the trailer of the invalid record itself
      * @param firstHeader the first intact record header, which is at {@code firstPosition}
      * @param syncedPosition the file position before which everything had been fsynced, according to the headers found
      */
     private record SearchResult(
-            Optional<SegmentRecordHeader.RecordTrailer> ownTrailer,
+            Optional<SegmentRecordHeader.RecordTrailer> invalidRecordTrailer,
             Optional<SegmentRecordHeader> firstHeader,
             long firstPosition,
             long syncedPosition) {}
@@ -434,12 +439,12 @@ final class SegmentScanner {
      * them, because their checksums cover the file position and the segment's random ID. If an old record in a reused
      * file matches by chance, its low log index gives it away.
      */
-    private SearchResult searchAfter(long from) throws IOException {
+    private SearchResult searchForIntactRecords(long from) throws IOException {
         Optional<SegmentRecordHeader.RecordTrailer> own = Optional.empty();
         Optional<SegmentRecordHeader> first = Optional.empty();
         long firstPosition = 0;
         long syncedTo = 0;
-        long searchTo = Math.min(endPosition, Math.max(from, proof.syncedPosition())) + SEARCH_BYTES;
+        long searchTo = Math.min(endPosition, Math.max(from, proof.syncedPosition())) + INTACT_RECORD_SEARCH_BYTES;
         for (long where = from; where < Math.min(endPosition, searchTo); ) {
             int length = (int) Math.min(ReadBuffer.BYTES, endPosition - where);
             ByteBuffer bytes = readBuffer.bytes(where, length);
@@ -465,7 +470,7 @@ final class SegmentScanner {
                                     bytes, start + i, checksums, header.epoch(), candidate)
                             .filter(h -> h.firstIndex() >= header.firstIndex());
                     if (head.isPresent()) {
-                        searchTo = Math.max(searchTo, candidate + SEARCH_BYTES);
+                        searchTo = Math.max(searchTo, candidate + INTACT_RECORD_SEARCH_BYTES);
                         syncedTo = Math.max(syncedTo, candidate - head.get().unsyncedBytes());
                         if (first.isEmpty()) {
                             first = head;
@@ -529,7 +534,7 @@ final class SegmentScanner {
             try {
                 return file.file().readFully(buffer, position);
             } catch (IOException e) {
-                if (!file.proven()) {
+                if (!file.fullyFsynced()) {
                     throw e;
                 }
                 int lost = BadPageReader.readSkippingBadPages(file.file(), buffer, position, e);

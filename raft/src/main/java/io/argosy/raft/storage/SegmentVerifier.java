@@ -31,10 +31,10 @@ final class SegmentVerifier implements Closeable {
         // Remember the segment's truncation count now, before the scan reads where the segment ends. In this order,
         // isResultValid() detects every truncation that happens during the verification.
         this.truncationsAtStart = acquired.truncations;
-        this.scan = scanOf(acquired);
+        this.scan = newScanner(acquired);
     }
 
-    static SegmentScanner scanOf(LogSegment segment) {
+    static SegmentScanner newScanner(LogSegment segment) {
         // Read the last index before the end position. The end position then covers all entries up to that index, even
         // while the writer appends.
         long last = segment.lastIndex;
@@ -50,9 +50,9 @@ final class SegmentVerifier implements Closeable {
     /** Returns the corrupt ranges that a finished scan found, including entries missing from the segment's end. */
     static List<CorruptRange> corruptRanges(LogSegment segment, SegmentScanner scan) {
         List<CorruptRange> found = new ArrayList<>(scan.corruptRanges);
-        if (scan.lostTo() > scan.lastIndex()) {
+        if (scan.lastLostIndex() > scan.lastIndex()) {
             String detail = "no intact record follows position " + scan.position();
-            found.add(new CorruptRange(segment.fileName(), scan.lastIndex() + 1, scan.lostTo(), detail));
+            found.add(new CorruptRange(segment.fileName(), scan.lastIndex() + 1, scan.lastLostIndex(), detail));
         }
         return found;
     }
@@ -84,9 +84,9 @@ final class SegmentVerifier implements Closeable {
     }
 
     /** Returns whether both copies of the file header, and the trailer of each record, are intact. */
-    boolean isRedundancyIntact() {
+    boolean areHeadersAndTrailersIntact() {
         try {
-            return !scan.trailerLost() && SegmentHeader.copiesIntact(segment.file());
+            return !scan.trailerLost() && SegmentHeader.areBothCopiesIntact(segment.file());
         } catch (IOException e) {
             log.warn("a header of a log file cannot be read file={}", segment.fileName(), e);
             return false;

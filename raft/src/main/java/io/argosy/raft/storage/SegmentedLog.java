@@ -42,9 +42,9 @@ final class SegmentedLog implements RaftLog {
     private final Disk disk;
     private final Path directory;
     private final long segmentBytes;
-    private final LongSupplier epochs;
+    private final LongSupplier segmentEpochGenerator;
     private final SpareSegmentPool spares;
-    private final TwoSlotFile logEndMarkFile;
+    private final TwoSlotFile logEndCheckpointFile;
     private final MembershipFile memberships;
     private final Checksums checksums = new Checksums();
     private final ByteBuffer zeroBuffer;
@@ -61,7 +61,7 @@ final class SegmentedLog implements RaftLog {
     /** The latest checkpoint of how far the log is durable. The copy on disk may be older. */
     private volatile DurableLogEndMark mark;
 
-    private volatile boolean markSaved;
+    private volatile boolean logEndCheckpointSaved;
     private volatile Optional<IOException> failure = Optional.empty();
     private volatile Runnable onSynced = () -> {};
     private volatile Runnable onFailed = () -> {};
@@ -69,14 +69,17 @@ final class SegmentedLog implements RaftLog {
     private final SegmentRecordWriter writer;
 
     private SegmentedLog(
-            LogDirectory files, LogRecovery.RecoveredLog found, TwoSlotFile logEndMarkFile, MembershipFile memberships)
+            LogDirectory files,
+            LogRecovery.RecoveredLog found,
+            TwoSlotFile logEndCheckpointFile,
+            MembershipFile memberships)
             throws IOException {
         this.disk = files.disk();
         this.directory = files.directory();
         this.segmentBytes = files.segmentBytes();
-        this.epochs = files.epochs();
+        this.segmentEpochGenerator = files.segmentEpochGenerator();
         this.spares = files.spares();
-        this.logEndMarkFile = logEndMarkFile;
+        this.logEndCheckpointFile = logEndCheckpointFile;
         this.memberships = memberships;
         this.zeroBuffer = SegmentPreallocator.newZeroBuffer(segmentBytes);
         this.segments = List.copyOf(found.segments());
@@ -87,13 +90,18 @@ final class SegmentedLog implements RaftLog {
         this.lastIndex = found.lastIndex();
         LogSegment active = activeSegment();
         acquireToWrite(active);
-        this.preallocator = zeroAhead(active);
+        this.preallocator = newPreallocator(active);
         this.writer = new SegmentRecordWriter(active, preallocator);
-        this.mark = currentMark();
+        this.mark = currentLogEndCheckpoint();
     }
 
     /** The directory, settings and spare files from which segments are created. */
-    record LogDirectory(Disk disk, Path directory, long segmentBytes, LongSupplier epochs, SpareSegmentPool spares) {}
+    record LogDirectory(
+            Disk disk,
+            Path directory,
+            long segmentBytes,
+            LongSupplier segmentEpochGenerator,
+            SpareSegmentPool spares) {}
 
     /** Creates an empty log. The caller must ensure that no log exists. */
     static SegmentedLog create(LogDirectory files) throws IOException {
@@ -115,7 +123,7 @@ final class SegmentedLog implements RaftLog {
             Optional<IndexedMembership> config)
             throws IOException {
         for (String name : files.disk().list(files.directory())) {
-            if (LogSegment.firstIndex(name).isPresent() || name.endsWith(LogSegment.INDEX_SUFFIX)) {
+            if (LogSegment.parseFirstIndex(name).isPresent() || name.endsWith(LogSegment.INDEX_SUFFIX)) {
                 files.disk().delete(files.directory().resolve(name));
             }
         }
@@ -140,7 +148,7 @@ final class SegmentedLog implements RaftLog {
                         index),
                 tail,
                 memberships);
-        result.saveMark();
+        result.saveLogEndCheckpoint();
         return result;
     }
 
@@ -150,13 +158,13 @@ final class SegmentedLog implements RaftLog {
      * @param kept the snapshot that is being installed, if its installation preserves the existing log
      */
     static SegmentedLog open(LogDirectory files, Optional<SnapshotManifest> kept) throws IOException {
-        TwoSlotFile tail = LogRecovery.openLogEndMark(files);
+        TwoSlotFile tail = LogRecovery.openLogEndCheckpoint(files);
         Optional<DurableLogEndMark> mark = tail.value().flatMap(DurableLogEndMark::decode);
         Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.directory());
         if (memberships.isPresent() && kept.isPresent()) {
             memberships.get().merge(kept.get());
         }
-        LogRecovery recovery = new LogRecovery(files, mark, memberships.map(MembershipFile::newest));
+        LogRecovery recovery = new LogRecovery(files, mark, memberships.map(MembershipFile::newestMemberships));
         LogRecovery.RecoveredLog found = recovery.run();
         SegmentedLog result = new SegmentedLog(
                 files,
@@ -167,12 +175,12 @@ final class SegmentedLog implements RaftLog {
                         : MembershipFile.rebuild(files.disk(), files.directory(), found.memberships()));
         kept.filter(snapshot -> snapshot.index() <= result.lastIndex)
                 .ifPresent(snapshot -> result.configs = MembershipFile.merged(result.configs, snapshot));
-        result.saveMark();
+        result.saveLogEndCheckpoint();
         recovery.deleteStaleSegments();
         return result;
     }
 
-    private SegmentPreallocator zeroAhead(LogSegment active) throws IOException {
+    private SegmentPreallocator newPreallocator(LogSegment active) throws IOException {
         return new SegmentPreallocator(
                 disk.open(active.path, false), active.endPosition, active.file().sizeBytes(), segmentBytes);
     }
@@ -228,7 +236,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public long indexAfterBytes(long bytes) {
+    public long trimIndexToFreeBytes(long bytes) {
         long left = bytes;
         for (LogSegment segment : segments) {
             long size = segment.endPosition;
@@ -256,7 +264,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public long spareBytes() {
+    public long spareSegmentBytes() {
         return spares.sizeBytes();
     }
 
@@ -290,7 +298,7 @@ final class SegmentedLog implements RaftLog {
         } catch (IOException e) {
             throw fail(e);
         }
-        publish(entries);
+        publishAppendedEntries(entries);
         recordMemberships();
     }
 
@@ -323,7 +331,7 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    private void publish(List<LogEntry> entries) {
+    private void publishAppendedEntries(List<LogEntry> entries) {
         for (LogEntry entry : entries) {
             if (entry.term() != lastTerm()) {
                 terms = copyAndAdd(terms, new TermStart(entry.index(), entry.term()));
@@ -333,7 +341,7 @@ final class SegmentedLog implements RaftLog {
             }
         }
         long last = entries.get(entries.size() - 1).index();
-        writer.publish(last);
+        writer.publishToReaders(last);
         lastIndex = last;
     }
 
@@ -357,12 +365,12 @@ final class SegmentedLog implements RaftLog {
             throw fail(e);
         }
         writer.onSynced();
-        mark = currentMark();
-        markSaved = false;
+        mark = currentLogEndCheckpoint();
+        logEndCheckpointSaved = false;
         onSynced.run();
     }
 
-    private DurableLogEndMark currentMark() {
+    private DurableLogEndMark currentLogEndCheckpoint() {
         LogSegment active = activeSegment();
         return new DurableLogEndMark(
                 firstIndex,
@@ -372,8 +380,8 @@ final class SegmentedLog implements RaftLog {
                 lastIndex,
                 lastTerm(),
                 active.truncations,
-                corruption.possiblyTornFrom(),
-                corruption.possiblyTornTo());
+                corruption.firstPossiblyTornIndex(),
+                corruption.lastPossiblyTornIndex());
     }
 
     /** Sets the listener that is called on the writer thread after each sync. */
@@ -385,24 +393,24 @@ final class SegmentedLog implements RaftLog {
      * Saves and fsyncs the checkpoint that records how far the log is durable. Takes a lock, because both the writer
      * thread and the background maintenance thread call this method.
      */
-    void saveMark() throws IOException {
-        synchronized (logEndMarkFile) {
+    void saveLogEndCheckpoint() throws IOException {
+        synchronized (logEndCheckpointFile) {
             // Set the "saved" flag before reading the checkpoint to save. If the log is fsynced concurrently, that
             // clears the flag again, so the newer checkpoint is saved next time.
-            markSaved = true;
-            logEndMarkFile.save(mark.encode());
+            logEndCheckpointSaved = true;
+            logEndCheckpointFile.save(mark.encode());
         }
     }
 
     /**
      * Saves the checkpoint of how far the log is durable, into both copies that the checkpoint file keeps.
-     * {@link #saveMark} overwrites only one, which is not enough after a truncation. If recovery fell back to the older
+     * {@link #saveLogEndCheckpoint} overwrites only one, which is not enough after a truncation. If recovery fell back to the older
      * copy, it would expect entries that no longer exist.
      */
-    private void saveMarkToBothSlots() throws IOException {
-        synchronized (logEndMarkFile) {
-            markSaved = true;
-            logEndMarkFile.saveBoth(mark.encode());
+    private void saveCheckpointToBothSlots() throws IOException {
+        synchronized (logEndCheckpointFile) {
+            logEndCheckpointSaved = true;
+            logEndCheckpointFile.saveToBothSlots(mark.encode());
         }
     }
 
@@ -410,8 +418,8 @@ final class SegmentedLog implements RaftLog {
      * Returns whether the checkpoint file, which records how far the log is durable, has been saved since the log's
      * last fsync.
      */
-    boolean markSaved() {
-        return markSaved;
+    boolean logEndCheckpointSaved() {
+        return logEndCheckpointSaved;
     }
 
     /**
@@ -419,7 +427,7 @@ final class SegmentedLog implements RaftLog {
      * segment file that is not needed for reuse. Returns false if there is nothing to do. Only one thread may call
      * this.
      */
-    boolean prepareSpace() throws IOException {
+    boolean preallocateAndShrinkSpares() throws IOException {
         long usableBytes = disk.usableBytes(directory);
         boolean cut = spares.shrinkSurplusFile(segments.size(), sizeBytes(), usableBytes);
         return preallocator.step(zeroBuffer, usableBytes) || cut;
@@ -430,7 +438,8 @@ final class SegmentedLog implements RaftLog {
         LogSegment sealed = activeSegment();
         LogSegment next;
         try {
-            next = LogRecovery.newSegment(files(), lastIndex + 1, lastTerm(), sealed.asPredecessor(), lastConfig());
+            next = LogRecovery.newSegment(
+                    logDirectory(), lastIndex + 1, lastTerm(), sealed.asPredecessor(), lastConfig());
         } catch (DiskFullException e) {
             throw e;
         } catch (IOException e) {
@@ -439,7 +448,7 @@ final class SegmentedLog implements RaftLog {
         try {
             preallocator.close();
             sealed.file().truncate(writer.position());
-            activate(copyAndAdd(segments, next));
+            setSegmentsAndActivateLast(copyAndAdd(segments, next));
             saveIndex(sealed);
         } catch (IOException e) {
             throw fail(e);
@@ -448,8 +457,8 @@ final class SegmentedLog implements RaftLog {
                 "segment sealed file={} firstIndex={} lastIndex={}", sealed.fileName(), sealed.firstIndex(), lastIndex);
     }
 
-    private LogDirectory files() {
-        return new LogDirectory(disk, directory, segmentBytes, epochs, spares);
+    private LogDirectory logDirectory() {
+        return new LogDirectory(disk, directory, segmentBytes, segmentEpochGenerator, spares);
     }
 
     private Optional<IndexedMembership> lastConfig() {
@@ -458,15 +467,15 @@ final class SegmentedLog implements RaftLog {
     }
 
     /** Replaces the segment list, and makes its last segment the active one. */
-    private void activate(List<LogSegment> all) throws IOException {
+    private void setSegmentsAndActivateLast(List<LogSegment> all) throws IOException {
         LogSegment before = activeSegment();
         LogSegment active = all.get(all.size() - 1);
         acquireToWrite(active);
         segments = List.copyOf(all);
         before.release();
         before.closeIfIdle(); // Close the old segment's file. Its recent entries are cached in memory.
-        preallocator = zeroAhead(active);
-        writer.switchTo(active, preallocator);
+        preallocator = newPreallocator(active);
+        writer.switchToSegment(active, preallocator);
     }
 
     private static void acquireToWrite(LogSegment segment) throws IOException {
@@ -490,7 +499,7 @@ final class SegmentedLog implements RaftLog {
         if (!disk.exists(segment.path) && segments.contains(segment)) {
             CorruptRange missing = new CorruptRange(
                     segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
-            runUnlessTruncated(before, () -> corruption.report(missing, this::firstIndex));
+            runUnlessTruncated(before, () -> corruption.reportCorruption(missing, this::firstIndex));
         }
         return false;
     }
@@ -527,7 +536,7 @@ final class SegmentedLog implements RaftLog {
         int kept = findSegment(all, index);
         try {
             if (index < all.get(kept).firstIndex()) {
-                restartAt(index, prevTerm);
+                truncateIntoNewSegment(index, prevTerm);
             } else {
                 acquireToWrite(all.get(kept));
                 try {
@@ -552,12 +561,12 @@ final class SegmentedLog implements RaftLog {
             disk.syncDirectory(directory);
         }
         if (reopened && !isNextContiguous(segment, all.get(kept + 1))) {
-            deleteFromTheEnd(segment.firstIndex() + 1);
+            deleteSegmentsNewestFirst(segment.firstIndex() + 1);
         }
         int recordChain = writeTruncation(segment, index, reopened);
         long nextPosition = segment.endPosition + SegmentRecordHeader.SECTOR_BYTES;
 
-        countTruncation();
+        incrementTruncationCount();
         lastIndex = index - 1;
         segment.index.truncateFrom(index, nextPosition);
         segment.endPosition = nextPosition;
@@ -569,16 +578,16 @@ final class SegmentedLog implements RaftLog {
         corruption.clearFrom(index);
         if (reopened) {
             preallocator.close();
-            activate(all.subList(0, kept + 1));
+            setSegmentsAndActivateLast(all.subList(0, kept + 1));
         } else {
             writer.seekToEnd();
         }
-        countTruncation();
+        incrementTruncationCount();
         // Save the checkpoint of the log's durable end before deleting files, so that it never refers to a missing
         // segment.
-        mark = currentMark();
-        saveMarkToBothSlots();
-        deleteFromTheEnd(segment.firstIndex() + 1);
+        mark = currentLogEndCheckpoint();
+        saveCheckpointToBothSlots();
+        deleteSegmentsNewestFirst(segment.firstIndex() + 1);
         for (LogSegment gone : all.subList(kept + 1, all.size())) {
             gone.releaseLogReference();
         }
@@ -589,7 +598,7 @@ final class SegmentedLog implements RaftLog {
      *
      * <p>This matters when the log is truncated inside {@code segment}, which appends a truncation record to it. After
      * a crash, that record tells recovery that a directly following segment is obsolete. Across a gap it does not, so
-     * the caller must delete the later segment files before writing the record (compare {@link #restartAt}).
+     * the caller must delete the later segment files before writing the record (compare {@link #truncateIntoNewSegment}).
      */
     private static boolean isNextContiguous(LogSegment segment, LogSegment next) {
         return next.header.previousSegment().epoch() == segment.header.epoch()
@@ -601,23 +610,23 @@ final class SegmentedLog implements RaftLog {
      * record. Deletes all later segments and starts a new segment at the index. If the process crashes before the log's
      * new end is saved, the log keeps its old length and the deleted entries are reported as corrupt.
      */
-    private void restartAt(long index, long prevTerm) throws IOException {
+    private void truncateIntoNewSegment(long index, long prevTerm) throws IOException {
         List<LogSegment> all = segments;
-        disk.delete(directory.resolve(LogSegment.name(index) + LogSegment.INDEX_SUFFIX));
+        disk.delete(directory.resolve(LogSegment.baseFileName(index) + LogSegment.INDEX_SUFFIX));
         LogSegment next = LogRecovery.newSegment(
-                files(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, configBefore(index));
+                logDirectory(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, configBefore(index));
         preallocator.close();
-        deleteFromTheEnd(index + 1);
+        deleteSegmentsNewestFirst(index + 1);
 
-        countTruncation();
+        incrementTruncationCount();
         lastIndex = index - 1;
         terms = List.of(new TermStart(index - 1, prevTerm));
         configs = configs.stream().filter(c -> c.index() < index).toList();
         corruption.clearFrom(index);
-        activate(List.of(next));
-        countTruncation();
-        mark = currentMark();
-        saveMarkToBothSlots();
+        setSegmentsAndActivateLast(List.of(next));
+        incrementTruncationCount();
+        mark = currentLogEndCheckpoint();
+        saveCheckpointToBothSlots();
         for (LogSegment gone : all) {
             gone.releaseLogReference();
         }
@@ -628,8 +637,8 @@ final class SegmentedLog implements RaftLog {
      * Deletes the segment files that start at or after the index. Deletes the newest first and fsyncs the directory
      * each time, so that a crash leaves no gap in the log.
      */
-    private void deleteFromTheEnd(long fromIndex) throws IOException {
-        List<Long> left = files(fromIndex, Long.MAX_VALUE);
+    private void deleteSegmentsNewestFirst(long fromIndex) throws IOException {
+        List<Long> left = logDirectory(fromIndex, Long.MAX_VALUE);
         for (int i = left.size() - 1; i >= 0; i--) {
             deleteFile(left.get(i));
             disk.syncDirectory(directory);
@@ -640,10 +649,10 @@ final class SegmentedLog implements RaftLog {
      * Returns the first log index of each segment file that starts within the range, in ascending order. Lists the
      * directory, so unreadable files are included.
      */
-    private List<Long> files(long fromIndex, long toIndex) throws IOException {
+    private List<Long> logDirectory(long fromIndex, long toIndex) throws IOException {
         List<Long> firsts = new ArrayList<>();
         for (String name : disk.list(directory)) {
-            LogSegment.firstIndex(name)
+            LogSegment.parseFirstIndex(name)
                     .filter(first -> first >= fromIndex && first <= toIndex)
                     .ifPresent(firsts::add);
         }
@@ -652,8 +661,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     private void deleteFile(long first) throws IOException {
-        disk.delete(directory.resolve(LogSegment.name(first) + LogSegment.INDEX_SUFFIX));
-        disk.delete(directory.resolve(LogSegment.name(first) + LogSegment.SUFFIX));
+        disk.delete(directory.resolve(LogSegment.baseFileName(first) + LogSegment.INDEX_SUFFIX));
+        disk.delete(directory.resolve(LogSegment.baseFileName(first) + LogSegment.SUFFIX));
     }
 
     private int writeTruncation(LogSegment segment, long index, boolean reopened) throws IOException {
@@ -747,8 +756,8 @@ final class SegmentedLog implements RaftLog {
         long from = first.firstIndex();
         try {
             firstIndex = from;
-            mark = currentMark();
-            saveMark();
+            mark = currentLogEndCheckpoint();
+            saveLogEndCheckpoint();
             segments = List.copyOf(all.subList(dropped, all.size()));
             List<TermStart> left = new ArrayList<>();
             left.add(new TermStart(from - 1, termAt(from - 1)));
@@ -760,14 +769,14 @@ final class SegmentedLog implements RaftLog {
                 gone.releaseLogReference();
             }
             spares.recycle(all.subList(0, dropped));
-            List<Long> others = files(0, from - 1);
+            List<Long> others = logDirectory(0, from - 1);
             if (!others.isEmpty()) {
                 for (long old : others) {
                     deleteFile(old);
                 }
                 disk.syncDirectory(directory);
             }
-            markSaved = false; // Makes the background thread delete unneeded trimmed segment files.
+            logEndCheckpointSaved = false; // Makes the background thread delete unneeded trimmed segment files.
             onSynced.run();
         } catch (IOException e) {
             throw fail(e);
@@ -793,23 +802,23 @@ final class SegmentedLog implements RaftLog {
         requireHealthy();
         List<LogSegment> all = segments;
         try {
-            countTruncation();
+            incrementTruncationCount();
             firstIndex = index + 1;
             lastIndex = index;
             terms = List.of(new TermStart(index, term));
             configs = config.map(List::of).orElse(List.of());
             corruption.clearFrom(0);
             preallocator.close();
-            for (long first : files(0, Long.MAX_VALUE)) {
+            for (long first : logDirectory(0, Long.MAX_VALUE)) {
                 deleteFile(first);
             }
             disk.syncDirectory(directory);
-            activate(List.of(
-                    LogRecovery.newSegment(files(), index + 1, term, SegmentHeader.PreviousSegment.NONE, config)));
-            mark = currentMark();
-            saveMark();
+            setSegmentsAndActivateLast(List.of(LogRecovery.newSegment(
+                    logDirectory(), index + 1, term, SegmentHeader.PreviousSegment.NONE, config)));
+            mark = currentLogEndCheckpoint();
+            saveLogEndCheckpoint();
             recordMemberships();
-            countTruncation();
+            incrementTruncationCount();
             for (LogSegment segment : all) {
                 segment.releaseLogReference();
             }
@@ -834,19 +843,19 @@ final class SegmentedLog implements RaftLog {
         }
         long lostFrom = lastIndex + 1;
         List<IndexedMembership> known = new ArrayList<>(configs);
-        memberships.newest().stream()
+        memberships.newestMemberships().stream()
                 .filter(c -> c.index() >= lostFrom && c.index() <= index)
                 .forEach(known::add);
         configs = List.copyOf(known);
         CorruptRange lost = new CorruptRange(activeSegment().fileName(), lastIndex + 1, index, detail);
         LogSegment next = LogRecovery.newSegment(
-                files(), index + 1, lastTerm(), activeSegment().asPredecessor(), lastConfig());
-        corruption.report(lost, this::firstIndex);
+                logDirectory(), index + 1, lastTerm(), activeSegment().asPredecessor(), lastConfig());
+        corruption.reportCorruption(lost, this::firstIndex);
         lastIndex = index;
         preallocator.close();
-        activate(copyAndAdd(segments, next));
-        mark = currentMark();
-        saveMark();
+        setSegmentsAndActivateLast(copyAndAdd(segments, next));
+        mark = currentLogEndCheckpoint();
+        saveLogEndCheckpoint();
     }
 
     // Repair
@@ -856,8 +865,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public List<IndexRange> repairRanges() {
-        return repairPlanner().repairRanges();
+    public List<IndexRange> rangesToRepair() {
+        return repairPlanner().rangesToRepair();
     }
 
     @Override
@@ -897,8 +906,8 @@ final class SegmentedLog implements RaftLog {
                 .toList();
     }
 
-    ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
-        return ReplacementSegment.begin(files(), range, prevTerm, configBefore(range.from()), truncationCount);
+    ReplacementSegment beginReplacementSegment(IndexRange range, long prevTerm) throws IOException {
+        return ReplacementSegment.begin(logDirectory(), range, prevTerm, configBefore(range.from()), truncationCount);
     }
 
     /**
@@ -918,15 +927,15 @@ final class SegmentedLog implements RaftLog {
      *
      * @return false if the log has changed since the rebuild began, or the segment does not match the adjacent entries
      */
-    boolean insert(ReplacementSegment patch) throws IOException {
+    boolean insertReplacementSegment(ReplacementSegment patch) throws IOException {
         requireHealthy();
         SegmentedLog made = patch.log();
         long from = patch.range().from();
         long to = patch.range().to();
         boolean prepends = to == firstIndex - 1;
         boolean fits = prepends
-                || (noTruncationSince(patch.truncationsBefore())
-                        && repairRanges().contains(patch.range()));
+                || (noTruncationSince(patch.truncationCountAtStart())
+                        && rangesToRepair().contains(patch.range()));
         // Determine the term of the entry that follows the replacement segment. If corruption has made that term
         // unknown, assume at least the replacement's last term, because terms never decrease.
         long termBehind = termKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
@@ -935,32 +944,32 @@ final class SegmentedLog implements RaftLog {
         }
         // Increment the truncation counter although this is no truncation. Threads that are reading the replaced
         // segment file notice the change and retry.
-        countTruncation();
+        incrementTruncationCount();
         try {
-            insert(made, from, to, termBehind);
+            insertReplacementSegment(made, from, to, termBehind);
             recordMemberships();
         } catch (IOException e) {
             throw fail(e);
         } finally {
-            countTruncation();
+            incrementTruncationCount();
         }
-        log.info("log file installed file={} fromIndex={} toIndex={}", LogSegment.name(from), from, to);
+        log.info("log file installed file={} fromIndex={} toIndex={}", LogSegment.baseFileName(from), from, to);
         return true;
     }
 
-    private void insert(SegmentedLog made, long from, long to, long termBehind) throws IOException {
+    private void insertReplacementSegment(SegmentedLog made, long from, long to, long termBehind) throws IOException {
         LogSegment aside = made.activeSegment();
-        Path path = directory.resolve(LogSegment.name(from) + LogSegment.SUFFIX);
+        Path path = directory.resolve(LogSegment.baseFileName(from) + LogSegment.SUFFIX);
         // Delete other segment files that start inside the replaced index range, so that recovery does not find them
         // later. Such files exist if their headers were unreadable.
-        List<Long> unreadable = files(from + 1, to);
+        List<Long> unreadable = logDirectory(from + 1, to);
         for (long first : unreadable) {
             deleteFile(first);
         }
         if (!unreadable.isEmpty()) {
             disk.syncDirectory(directory);
         }
-        disk.delete(directory.resolve(LogSegment.name(from) + LogSegment.INDEX_SUFFIX));
+        disk.delete(directory.resolve(LogSegment.baseFileName(from) + LogSegment.INDEX_SUFFIX));
         disk.rename(aside.path, path);
         disk.syncDirectory(directory);
         LogSegment segment = new LogSegment(disk, path, aside.header, aside.index);
@@ -982,11 +991,11 @@ final class SegmentedLog implements RaftLog {
         configs = List.copyOf(all);
         segments = List.copyOf(after);
         corruption.clearCorruption(from, to);
-        if (from < firstIndex || corruption.hasPossiblyTorn(from, to)) {
+        if (from < firstIndex || corruption.hasPossiblyTornEntries(from, to)) {
             firstIndex = Math.min(firstIndex, from);
             corruption.clearPossiblyTorn(from, to);
-            mark = currentMark();
-            saveMark();
+            mark = currentLogEndCheckpoint();
+            saveLogEndCheckpoint();
         }
         saveIndex(segment);
         if (replaced.isPresent()) {
@@ -1098,9 +1107,9 @@ final class SegmentedLog implements RaftLog {
                     : reader.read(fromIndex, bytesMax, corruption.corruptRanges());
         }
         if (entries.isEmpty()) {
-            String detail = "fails its checksum, " + reader.problem();
+            String detail = "fails its checksum, " + reader.corruptionDetail();
             CorruptRange found = new CorruptRange(segment.fileName(), fromIndex, fromIndex, detail);
-            if (runUnlessTruncated(before, () -> corruption.report(found, this::firstIndex))) {
+            if (runUnlessTruncated(before, () -> corruption.reportCorruption(found, this::firstIndex))) {
                 disk.delete(directory.resolve(segment.indexFileName()));
             }
             throw new CorruptEntryException("index " + fromIndex + " is corrupt in " + segment.fileName());
@@ -1112,7 +1121,7 @@ final class SegmentedLog implements RaftLog {
      * Increments the counter by which readers detect a concurrent truncation. Called before and after each truncation,
      * so the counter is odd while one is in progress.
      */
-    private synchronized void countTruncation() {
+    private synchronized void incrementTruncationCount() {
         truncationCount = truncationCount + 1;
     }
 
@@ -1149,17 +1158,17 @@ final class SegmentedLog implements RaftLog {
 
     private void verify(LogSegment segment) throws IOException {
         long before = truncationCount;
-        SegmentScanner scan = SegmentVerifier.scanOf(segment).run();
+        SegmentScanner scan = SegmentVerifier.newScanner(segment).run();
         List<CorruptRange> found = SegmentVerifier.corruptRanges(segment, scan);
-        if (runUnlessTruncated(before, () -> mergeScan(segment, scan, found)) && !found.isEmpty()) {
+        if (runUnlessTruncated(before, () -> mergeScanResult(segment, scan, found)) && !found.isEmpty()) {
             disk.delete(directory.resolve(segment.indexFileName()));
         }
     }
 
-    private void mergeScan(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
+    private void mergeScanResult(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
         segment.index.mergeDiscontinuities(scan.index);
-        scan.knownTermRanges.forEach(corruption::markTermsKnown);
-        found.forEach(corrupt -> corruption.report(corrupt, this::firstIndex));
+        scan.corruptRangesWithKnownTerms.forEach(corruption::markTermsKnown);
+        found.forEach(corrupt -> corruption.reportCorruption(corrupt, this::firstIndex));
     }
 
     /** Starts verifying the first segment that begins after the index. Returns empty if there is none. */
@@ -1180,7 +1189,7 @@ final class SegmentedLog implements RaftLog {
         LogSegment segment = check.segment();
         SegmentScanner scan = check.scan();
         List<CorruptRange> found = SegmentVerifier.corruptRanges(segment, scan);
-        boolean spareLost = !check.isRedundancyIntact();
+        boolean spareLost = !check.areHeadersAndTrailersIntact();
         boolean believed;
         // Discard the findings only if this particular segment was truncated. Verifying a segment takes so long that
         // truncations elsewhere in the log must not invalidate the work.
@@ -1190,7 +1199,7 @@ final class SegmentedLog implements RaftLog {
             }
             believed = (truncationCount & 1) == 0 && check.isResultValid();
             if (believed) {
-                mergeScan(segment, scan, found);
+                mergeScanResult(segment, scan, found);
                 if (spareLost && segment != activeSegment()) {
                     corruption.reportDegraded(segment);
                 }
@@ -1236,12 +1245,12 @@ final class SegmentedLog implements RaftLog {
      * Repairs the checkpoint file that records how far the log is durable, if either of the two copies in it is
      * corrupt. Returns whether the file was rewritten.
      */
-    boolean repairMark() throws IOException {
-        synchronized (logEndMarkFile) {
-            if (logEndMarkFile.areSlotsIntact()) {
+    boolean repairLogEndCheckpoint() throws IOException {
+        synchronized (logEndCheckpointFile) {
+            if (logEndCheckpointFile.areSlotsIntact()) {
                 return false;
             }
-            logEndMarkFile.saveBoth(mark.encode());
+            logEndCheckpointFile.saveToBothSlots(mark.encode());
             return true;
         }
     }
@@ -1258,7 +1267,7 @@ final class SegmentedLog implements RaftLog {
                 if (writer.unsyncedBytes() > 0) {
                     sync();
                 }
-                saveMark();
+                saveLogEndCheckpoint();
             }
         } finally {
             preallocator.close();
@@ -1266,7 +1275,7 @@ final class SegmentedLog implements RaftLog {
             for (LogSegment segment : segments) {
                 segment.releaseLogReference();
             }
-            logEndMarkFile.close();
+            logEndCheckpointFile.close();
             memberships.close();
         }
     }

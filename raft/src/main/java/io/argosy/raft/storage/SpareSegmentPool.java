@@ -52,10 +52,10 @@ final class SpareSegmentPool {
                 }
             }
         }
-        count();
+        recomputeSizeBytes();
     }
 
-    private void count() {
+    private void recomputeSizeBytes() {
         sizeBytes = files.stream().mapToLong(SpareFile::sizeBytes).sum();
     }
 
@@ -72,7 +72,7 @@ final class SpareSegmentPool {
         List<SpareFile> kept = new ArrayList<>();
         for (LogSegment segment : dropped) {
             if (segment.isClosed()) {
-                Path spare = directory.resolve(LogSegment.name(segment.firstIndex()) + SUFFIX);
+                Path spare = directory.resolve(LogSegment.baseFileName(segment.firstIndex()) + SUFFIX);
                 disk.delete(directory.resolve(segment.indexFileName()));
                 disk.rename(segment.path, spare);
                 kept.add(new SpareFile(spare, segment.endPosition));
@@ -80,7 +80,7 @@ final class SpareSegmentPool {
         }
         disk.syncDirectory(directory);
         files.addAll(kept);
-        count();
+        recomputeSizeBytes();
     }
 
     /**
@@ -108,7 +108,7 @@ final class SpareSegmentPool {
             }
             files.addLast(new SpareFile(surplus.path, left));
         }
-        count();
+        recomputeSizeBytes();
         return true;
     }
 
@@ -132,7 +132,7 @@ final class SpareSegmentPool {
         disk.rename(spare, directory.resolve(segmentName));
         disk.syncDirectory(directory);
         files.remove();
-        count();
+        recomputeSizeBytes();
         return true;
     }
 
@@ -146,7 +146,7 @@ final class SpareSegmentPool {
         }
         disk.syncDirectory(directory); // The space may be freed only once the deletion is durable.
         files.clear();
-        count();
+        recomputeSizeBytes();
         return true;
     }
 }

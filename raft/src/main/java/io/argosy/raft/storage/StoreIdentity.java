@@ -21,7 +21,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
     private static final int MAGIC = 0x41524749;
     private static final int FORMAT = 1;
     /** Adds a recovery epoch. Written only after a forced recovery of the Raft group. */
-    private static final int FORMAT_RECOVERED = 2;
+    private static final int FORMAT_WITH_RECOVERY_EPOCH = 2;
 
     /** The name and initial membership of the Raft group that this replica has joined. */
     record JoinedGroup(String groupName, Membership membership) {}
@@ -34,7 +34,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
         ByteBuffer members = joinedGroup.map(a -> a.membership().encode()).orElse(ByteBuffer.allocate(0));
         ByteBuffer out = ByteBuffer.allocate(4 + 4 + 16 + 4 + name.length + 4 + members.remaining() + 8 + 4);
         out.putInt(MAGIC)
-                .putInt(recoveryEpoch == 0 ? FORMAT : FORMAT_RECOVERED)
+                .putInt(recoveryEpoch == 0 ? FORMAT : FORMAT_WITH_RECOVERY_EPOCH)
                 .putLong(storeUuid.getMostSignificantBits())
                 .putLong(storeUuid.getLeastSignificantBits())
                 .putInt(name.length)
@@ -70,9 +70,9 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
                             + " replica from its group and add it again empty.");
         }
         int format = in.getInt();
-        if (format != FORMAT && format != FORMAT_RECOVERED) {
+        if (format != FORMAT && format != FORMAT_WITH_RECOVERY_EPOCH) {
             throw new CorruptStoreException(path + " has format " + format + ", this version reads up to "
-                    + FORMAT_RECOVERED + ": start a newer version.");
+                    + FORMAT_WITH_RECOVERY_EPOCH + ": start a newer version.");
         }
         UUID store = new UUID(in.getLong(), in.getLong());
         byte[] name = new byte[in.getInt()];
@@ -84,7 +84,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
                         new String(name, StandardCharsets.UTF_8),
                         Membership.decode(in.slice(in.position(), membersBytes))));
         in.position(in.position() + membersBytes);
-        long recoveryEpoch = format == FORMAT_RECOVERED ? in.getLong() : 0;
+        long recoveryEpoch = format == FORMAT_WITH_RECOVERY_EPOCH ? in.getLong() : 0;
         return Optional.of(new StoreIdentity(store, joinedGroup, recoveryEpoch));
     }
 }

@@ -17,7 +17,7 @@ final class TwoSlotFile implements Closeable {
 
     private final Disk.DiskFile file;
     private final int magic;
-    private final ByteBuffer slot;
+    private final ByteBuffer slotBuffer;
     private final ByteBuffer[] slots;
     private long version;
     private Optional<ByteBuffer> value = Optional.empty();
@@ -25,8 +25,8 @@ final class TwoSlotFile implements Closeable {
     private TwoSlotFile(Disk.DiskFile file, int magic, int slotBytes) {
         this.file = file;
         this.magic = magic;
-        this.slot = ByteBuffer.allocateDirect(slotBytes);
-        this.slots = new ByteBuffer[] {slot};
+        this.slotBuffer = ByteBuffer.allocateDirect(slotBytes);
+        this.slots = new ByteBuffer[] {slotBuffer};
     }
 
     /** Creates the file with zeroed slots. The caller must save a value and fsync the directory. */
@@ -40,30 +40,30 @@ final class TwoSlotFile implements Closeable {
 
     static TwoSlotFile open(Disk disk, Path path, int magic, int slotBytes) throws IOException {
         TwoSlotFile result = new TwoSlotFile(disk.open(path, false), magic, slotBytes);
-        result.load(0);
-        result.load(1);
+        result.loadSlot(0);
+        result.loadSlot(1);
         return result;
     }
 
     private record Slot(long version, ByteBuffer value) {}
 
-    private void load(int number) throws IOException {
-        Optional<Slot> found = read(number);
+    private void loadSlot(int number) throws IOException {
+        Optional<Slot> found = readSlot(number);
         if (found.isPresent() && found.get().version > version) {
             version = found.get().version;
             value = Optional.of(found.get().value);
         }
     }
 
-    private Optional<Slot> read(int number) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(slot.capacity());
-        int count = file.readFully(bytes, (long) number * slot.capacity());
+    private Optional<Slot> readSlot(int number) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(slotBuffer.capacity());
+        int count = file.readFully(bytes, (long) number * slotBuffer.capacity());
         if (count < HEADER_BYTES + 4 || bytes.getInt(0) != magic) {
             return Optional.empty();
         }
         int length = bytes.getInt(4);
         long found = bytes.getLong(8);
-        if (length < 0 || length > slot.capacity() - HEADER_BYTES - 4 || count < HEADER_BYTES + length + 4) {
+        if (length < 0 || length > slotBuffer.capacity() - HEADER_BYTES - 4 || count < HEADER_BYTES + length + 4) {
             return Optional.empty();
         }
         if (bytes.getInt(HEADER_BYTES + length) != Checksums.of(bytes, 0, HEADER_BYTES + length)) {
@@ -78,12 +78,12 @@ final class TwoSlotFile implements Closeable {
     boolean areSlotsIntact() throws IOException {
         for (long expected = Math.max(1, version - 1); expected <= version; expected++) {
             long wanted = expected;
-            if (read((int) (wanted & 1)).filter(s -> s.version == wanted).isEmpty()) {
+            if (readSlot((int) (wanted & 1)).filter(s -> s.version == wanted).isEmpty()) {
                 return false;
             }
         }
         return value.isEmpty()
-                || read((int) (version & 1))
+                || readSlot((int) (version & 1))
                         .filter(s -> s.value.equals(value.get()))
                         .isPresent();
     }
@@ -96,11 +96,11 @@ final class TwoSlotFile implements Closeable {
     /** Saves a new value by overwriting the older of the file's two slots, and fsyncs the file. */
     void save(ByteBuffer bytes) throws IOException {
         long next = version + 1;
-        slot.clear();
-        slot.putInt(magic).putInt(bytes.remaining()).putLong(next).put(bytes.duplicate());
-        slot.putInt(Checksums.of(slot, 0, slot.position()));
-        slot.flip();
-        file.write(slots, 1, (next & 1) * slot.capacity());
+        slotBuffer.clear();
+        slotBuffer.putInt(magic).putInt(bytes.remaining()).putLong(next).put(bytes.duplicate());
+        slotBuffer.putInt(Checksums.of(slotBuffer, 0, slotBuffer.position()));
+        slotBuffer.flip();
+        file.write(slots, 1, (next & 1) * slotBuffer.capacity());
         file.force();
         version = next;
         value = Optional.of(
@@ -108,7 +108,7 @@ final class TwoSlotFile implements Closeable {
     }
 
     /** Durably writes both slots, so that corruption of one slot cannot bring back an older value. */
-    void saveBoth(ByteBuffer bytes) throws IOException {
+    void saveToBothSlots(ByteBuffer bytes) throws IOException {
         save(bytes);
         save(bytes);
     }

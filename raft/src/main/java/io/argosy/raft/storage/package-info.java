@@ -118,7 +118,7 @@
  * term            24          8  of all entries; or of the entry before firstIndex
  * prevChainCrc       32          4  headCrc of the record before
  * unsyncedBytes   36          4  before this record that were not durable when it was written
- * headersCrc      40          4  of the 32-byte headers of all entries; payloads have their own
+ * entryHeadersCrc      40          4  of the 32-byte headers of all entries; payloads have their own
  * cuts            44         12  truncations in this segment, this record included: count 4, lowest index 8
  * headCrc         56          4  of epoch, position and bytes 0 to 55
  * body            60          b  frames of {@link io.argosy.raft.LogEntry}

@@ -1,6 +1,6 @@
 package io.argosy.raft.transport;
 
-import static io.argosy.raft.transport.BulkTransferMessages.PART_BYTES_MAX;
+import static io.argosy.raft.transport.BulkTransferMessages.CHUNK_BYTES_MAX;
 
 import com.google.protobuf.ByteString;
 import io.argosy.proto.v1.BulkRefusal;
@@ -32,8 +32,8 @@ final class BulkTransferCodec {
             out.setOpenSnapshot(OpenSnapshot.getDefaultInstance());
         } else if (request instanceof BulkTransferMessages.ReadSnapshot r) {
             out.setReadSnapshot(ReadSnapshot.newBuilder()
-                    .setSnapshotId(r.snapshot())
-                    .setFile(r.file())
+                    .setSnapshotId(r.snapshotId())
+                    .setFile(r.fileIndex())
                     .setOffset(r.offset())
                     .setBytes(r.bytes()));
         } else if (request instanceof BulkTransferMessages.ReadLog r) {
@@ -52,7 +52,7 @@ final class BulkTransferCodec {
             case OPEN_SNAPSHOT -> new BulkTransferMessages.OpenSnapshot();
             case READ_SNAPSHOT -> {
                 ReadSnapshot r = in.getReadSnapshot();
-                if (r.getBytes() < 0 || r.getBytes() > PART_BYTES_MAX || r.getFile() < 0 || r.getOffset() < 0) {
+                if (r.getBytes() < 0 || r.getBytes() > CHUNK_BYTES_MAX || r.getFile() < 0 || r.getOffset() < 0) {
                     throw new BadFrameException("part of " + r.getBytes() + " bytes at " + r.getOffset());
                 }
                 yield new BulkTransferMessages.ReadSnapshot(
@@ -61,7 +61,7 @@ final class BulkTransferCodec {
             case READ_LOG -> {
                 ReadLog r = in.getReadLog();
                 if (r.getBytesMax() < 0
-                        || r.getBytesMax() > PART_BYTES_MAX
+                        || r.getBytesMax() > CHUNK_BYTES_MAX
                         || r.getFromIndex() < 1
                         || r.getToIndex() < r.getFromIndex()) {
                     throw new BadFrameException("log from " + r.getFromIndex() + " to " + r.getToIndex());
@@ -117,7 +117,7 @@ final class BulkTransferCodec {
                         in.getPart().getCrc());
             case LOG -> {
                 LogPart part = in.getLog();
-                List<LogEntry> entries = entries(part.getEntries().asReadOnlyByteBuffer());
+                List<LogEntry> entries = decodeEntries(part.getEntries().asReadOnlyByteBuffer());
                 yield new LogChunk(part.getPrevTerm(), part.getFirstIndex(), part.getCommittedIndex(), entries);
             }
             case REFUSED ->
@@ -135,7 +135,7 @@ final class BulkTransferCodec {
     }
 
     /** Decodes a sequence of encoded log entries, and verifies the checksums of each entry. */
-    private static List<LogEntry> entries(ByteBuffer frames) throws BadFrameException {
+    private static List<LogEntry> decodeEntries(ByteBuffer frames) throws BadFrameException {
         List<LogEntry> entries = new ArrayList<>();
         while (frames.hasRemaining()) {
             if (!(LogEntry.decode(frames) instanceof LogEntry.DecodeResult.Complete whole)) {

@@ -12,7 +12,7 @@ import java.util.List;
 public final class BulkTransferMessages {
 
     /** The maximum bytes of snapshot or log data that one request may ask for. */
-    public static final int PART_BYTES_MAX = 1 << 20;
+    public static final int CHUNK_BYTES_MAX = 1 << 20;
 
     private BulkTransferMessages() {}
 
@@ -24,9 +24,9 @@ public final class BulkTransferMessages {
     /**
      * Requests a chunk of a snapshot file.
      *
-     * @param snapshot the ID from the {@link OpenedSnapshot} response
+     * @param snapshotId the ID from the {@link OpenedSnapshot} response
      */
-    public record ReadSnapshot(long snapshot, int file, long offset, int bytes) implements Request {}
+    public record ReadSnapshot(long snapshotId, int fileIndex, long offset, int bytes) implements Request {}
 
     /**
      * Requests consecutive log entries.

@@ -31,7 +31,7 @@ final class DuplicatePeerDetector {
      */
     private static final long REPORT_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private record DuplicateProcess(long incarnation, String text, long seenNanos) {}
+    private record DuplicateProcess(long incarnation, String description, long seenNanos) {}
 
     private record StreamKey(ReplicaId peer, PeerStreamKind kind) {}
 
@@ -104,7 +104,7 @@ final class DuplicatePeerDetector {
     List<String> recentDuplicates(long nowNanos) {
         return duplicates.values().stream()
                 .filter(copy -> nowNanos - copy.seenNanos < REPORT_WINDOW_NANOS)
-                .map(DuplicateProcess::text)
+                .map(DuplicateProcess::description)
                 .toList();
     }
 
@@ -117,14 +117,14 @@ final class DuplicatePeerDetector {
      *
      * @return whether this is the first such rejection
      */
-    boolean rejectedBy(ReplicaId peer, String reason) {
+    boolean recordRejectionByPeer(ReplicaId peer, String reason) {
         boolean first = rejectionsByPeer.isEmpty();
         rejectionsByPeer.put(peer, reason);
         return first;
     }
 
     /** Returns why a peer rejects this process as a duplicate of a running replica, or empty if none does. */
-    Optional<String> rejection() {
+    Optional<String> duplicateRejectionReason() {
         return rejectionsByPeer.values().stream().findFirst();
     }
 }

@@ -86,7 +86,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private static final long CLOSE_TIMEOUT_MILLIS = 300;
     private static final long CLOCK_CHECK_MILLIS = 1_000;
     /** How long the streams to a removed replica stay open, so that it learns of its removal. */
-    private static final long LINGER_MILLIS = 2_000;
+    private static final long REMOVED_PEER_LINGER_MILLIS = 2_000;
 
     private final RaftConfig config;
     private final UUID storeUuid;
@@ -158,9 +158,9 @@ public final class GrpcPeerTransport implements PeerTransport {
     @Override
     public void start(PeerListener peerListener) {
         listener = Optional.of(peerListener);
-        NettyServerBuilder builder = PeerEndpoints.listener(config.listenAddress(), inboundBytesMax);
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(config.listenAddress(), inboundBytesMax);
         authenticator.secureListener(builder);
-        builder.addService(MarshallerOverrides.aliasing(new RaftPeerService().bindService()));
+        builder.addService(MarshallerOverrides.withAliasingMarshaller(new RaftPeerService().bindService()));
         builder.fallbackHandlerRegistry(extraServices);
         try {
             server = Optional.of(builder.build().start());
@@ -197,7 +197,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     @Override
-    public boolean hasWrongClock() {
+    public boolean isLocalClockSkewed() {
         return clock.isSkewed();
     }
 
@@ -209,7 +209,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         List<ReplicaId> gone =
                 outboundStreams.keySet().stream().filter(joined::isRetired).toList();
         if (!gone.isEmpty()) {
-            schedule(() -> disconnect(gone), LINGER_MILLIS);
+            schedule(() -> disconnect(gone), REMOVED_PEER_LINGER_MILLIS);
         }
     }
 
@@ -233,7 +233,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         for (PeerStreamKind kind : PeerStreamKind.values()) {
             long queueBytesMax = kind == PeerStreamKind.CONTROL
                     ? CONTROL_QUEUE_BYTES_MAX
-                    : 2L * config.limits().windowBytes() + config.limits().batchBytesMax();
+                    : 2L * config.limits().inflightBytesMax() + config.limits().batchBytesMax();
             StreamEventHandler events = new StreamEventHandler(peer, kind, up);
             byKind.put(
                     kind, new OutboundPeerStream(peer, address.get(), kind, connectionContext, queueBytesMax, events));
@@ -267,7 +267,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public void setAddress(ReplicaId peer, String address) {
-        learnedAddresses.put(peer, HostPortFormat.unresolved(address));
+        learnedAddresses.put(peer, HostPortFormat.parseUnresolved(address));
     }
 
     /**
@@ -280,7 +280,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                         .flatMap(m -> m.member(peer))
                         .map(RaftMember::peerAddress)
                         .filter(address -> !address.isEmpty())
-                        .map(HostPortFormat::unresolved))
+                        .map(HostPortFormat::parseUnresolved))
                 .or(() -> Optional.ofNullable(learnedAddresses.get(peer)));
     }
 
@@ -307,7 +307,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     @Override
-    public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership adopted) {
+    public CompletableFuture<Void> requestPeerToJoinGroup(ReplicaId peer, String groupName, Membership adopted) {
         AdoptGroupRequest request = AdoptGroupRequest.newBuilder()
                 .setGroupName(groupName)
                 .setMembership(encodeMembership(adopted))
@@ -329,16 +329,17 @@ public final class GrpcPeerTransport implements PeerTransport {
             link = bulkConnections.computeIfAbsent(
                     peer, p -> new BulkPeerConnection(address.get(), prover, inboundBytesMax));
         }
-        return link.call(BulkTransferCodec.encode(handshake(peer, 0), request)).thenApply(response -> {
-            try {
-                return BulkTransferCodec.decode(response);
-            } catch (BadFrameException e) {
-                throw new CompletionException(e);
-            }
-        });
+        return link.call(BulkTransferCodec.encode(buildHandshake(peer, 0), request))
+                .thenApply(response -> {
+                    try {
+                        return BulkTransferCodec.decode(response);
+                    } catch (BadFrameException e) {
+                        throw new CompletionException(e);
+                    }
+                });
     }
 
-    private StreamOpen handshake(ReplicaId peer, long session) {
+    private StreamOpen buildHandshake(ReplicaId peer, long session) {
         Membership joined = membership.orElseThrow(() -> new IllegalStateException("dialed before joining a group"));
         return StreamOpen.newBuilder()
                 .setVersion(VERSION)
@@ -356,14 +357,14 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** Sent when a stream opens, so that a peer that does not know this replica yet can connect back. */
     private String ownAddress() {
         InetSocketAddress own = Objects.requireNonNull(config.peers().get(config.self()));
-        return HostPortFormat.text(own);
+        return HostPortFormat.format(own);
     }
 
     /**
      * Closes the inbound streams that claim to be from the peer but do not come from the process at its address. They
      * come from an earlier process, or from one that runs on a copy of the peer's data directory.
      */
-    private void endStreamsOfOthers(ReplicaId peer) {
+    private void closeStreamsFromOtherIncarnations(ReplicaId peer) {
         for (PeerStreamKind kind : PeerStreamKind.values()) {
             InboundStream stream = inbound.get(new StreamKey(peer, kind));
             if (stream != null && duplicateDetector.hasOtherIncarnation(peer, stream.incarnation)) {
@@ -374,7 +375,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     private String addressText(ReplicaId peer) {
-        return addressOf(peer).map(HostPortFormat::text).orElse("an unknown address");
+        return addressOf(peer).map(HostPortFormat::format).orElse("an unknown address");
     }
 
     /**
@@ -386,7 +387,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             return;
         }
         try {
-            learnedAddresses.put(peer, HostPortFormat.unresolved(address));
+            learnedAddresses.put(peer, HostPortFormat.parseUnresolved(address));
             connect(peer);
         } catch (IllegalArgumentException e) {
             log.warn("peer={} reports that it listens at {}", peer, address);
@@ -446,22 +447,22 @@ public final class GrpcPeerTransport implements PeerTransport {
      * Returns the reason that a peer gave for rejecting this process as a duplicate, meaning that it runs on a copy of
      * a live replica's data directory. Returns empty if no peer does so.
      */
-    public Optional<String> duplicateRejection() {
-        return duplicateDetector.rejection();
+    public Optional<String> duplicateProcessRejectionReason() {
+        return duplicateDetector.duplicateRejectionReason();
     }
 
     /**
      * Returns why a peer rejects this process's streams, or empty if no peer does. Typical reasons are a different
      * cluster secret, Raft group or version.
      */
-    public Optional<String> peerRejection() {
+    public Optional<String> peerRejectionReason() {
         return rejectionsByPeer.entrySet().stream()
                 .findFirst()
                 .map(peer -> "replica " + peer.getKey() + " rejects connections from this replica: " + peer.getValue());
     }
 
     /** Returns the number of processes that this replica has found running on a copy of a peer's store. */
-    public long duplicateCount() {
+    public long duplicateProcessCount() {
         return duplicateDetector.duplicateCount();
     }
 
@@ -469,7 +470,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * Returns a description, for operators, of each process that recently tried to connect while running on a copy of a
      * peer's data directory.
      */
-    public List<String> recentDuplicates() {
+    public List<String> recentDuplicateProcesses() {
         return duplicateDetector.recentDuplicates(nanoClock.getAsLong());
     }
 
@@ -499,7 +500,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    private Optional<Status> rejection(StreamOpen open) throws BadFrameException {
+    private Optional<Status> validateHandshake(StreamOpen open) throws BadFrameException {
         String us = "replica " + config.self() + " of group " + config.groupName();
         if (open.getVersion() != VERSION) {
             return failedPrecondition(us + " uses protocol version " + VERSION + ", not " + open.getVersion());
@@ -568,9 +569,9 @@ public final class GrpcPeerTransport implements PeerTransport {
             peerAlive.set(true);
             rejectionsByPeer.remove(peer);
             duplicateDetector.onPeerConnected(peer, kind, incarnation);
-            endStreamsOfOthers(peer);
+            closeStreamsFromOtherIncarnations(peer);
             if (kind == PeerStreamKind.APPEND) {
-                peerListener.onPeerReset(peer, session);
+                peerListener.onPeerStreamOpened(peer, session);
             } else {
                 // Sample the peer's clock right away, because this replica may become the leader before the next
                 // periodic check for clock skew.
@@ -590,13 +591,13 @@ public final class GrpcPeerTransport implements PeerTransport {
         public void onConnectionRejected() {
             if (peerAlive.getAndSet(false)) {
                 log.info("peer's process has died peer={}", peer);
-                peerListener.onPeerLost(peer);
+                peerListener.onPeerProcessDied(peer);
             }
         }
 
         @Override
         public void onRejectedAsDuplicate(String reason) {
-            if (duplicateDetector.rejectedBy(peer, reason)) {
+            if (duplicateDetector.recordRejectionByPeer(peer, reason)) {
                 log.error("this process is rejected from its group by peer={} reason={}", peer, reason);
             }
         }
@@ -612,8 +613,8 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
 
         @Override
-        public StreamOpen handshake(long session) {
-            return GrpcPeerTransport.this.handshake(peer, session);
+        public StreamOpen buildHandshake(long session) {
+            return GrpcPeerTransport.this.buildHandshake(peer, session);
         }
     }
 
@@ -635,7 +636,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         public void bulk(BulkRequest request, StreamObserver<BulkResponse> response) {
             BulkTransferMessages.Request decoded;
             try {
-                Optional<Status> rejection = rejection(request.getOpen());
+                Optional<Status> rejection = validateHandshake(request.getOpen());
                 if (rejection.isPresent()) {
                     response.onError(rejection.get().asRuntimeException());
                     return;
@@ -694,7 +695,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 return;
             }
             var unused = peerListener
-                    .adoptGroup(request.getGroupName(), adopted, request.getRecoveryEpoch())
+                    .onJoinGroupRequest(request.getGroupName(), adopted, request.getRecoveryEpoch())
                     .whenComplete((done, failure) -> {
                         if (failure == null) {
                             response.onNext(AdoptGroupResponse.getDefaultInstance());
@@ -750,7 +751,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 throw new BadFrameException("a stream begins with StreamOpen, not " + frame.getFrameCase());
             }
             StreamOpen open = frame.getOpen();
-            Optional<Status> rejection = rejection(open);
+            Optional<Status> rejection = validateHandshake(open);
             if (rejection.isPresent()) {
                 // Log the rejection only if this replica belongs to a group. Until it does, rejecting each peer's first
                 // stream is normal.
@@ -766,14 +767,14 @@ public final class GrpcPeerTransport implements PeerTransport {
             if (!duplicateDetector.hasOtherIncarnation(sender, incarnation)) {
                 accept(sender, open);
             } else if (duplicateDetector.isDuplicate(sender, incarnation)) {
-                rejectDuplicate(sender, open);
+                rejectDuplicateProcess(sender, open);
             } else {
                 // The sender is not the process last seen at the peer's address, so it is either the restarted peer or
                 // a duplicate. Ask the process at that address for its ID. This can be asynchronous, because the sender
                 // sends nothing until its stream is accepted.
                 var unused = describe(sender).whenComplete((there, failure) -> {
                     if (failure == null && there.getIncarnation() != 0 && there.getIncarnation() != incarnation) {
-                        rejectDuplicate(sender, open);
+                        rejectDuplicateProcess(sender, open);
                     } else {
                         accept(sender, open);
                     }
@@ -781,7 +782,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        private void rejectDuplicate(ReplicaId sender, StreamOpen open) {
+        private void rejectDuplicateProcess(ReplicaId sender, StreamOpen open) {
             String text =
                     "two processes run with the data of replica " + sender + ": the replica, at " + addressText(sender)
                             + ", and a copy, which reports that it listens at " + open.getFromAddress()
@@ -791,7 +792,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 log.error("{} caller={}", text, caller);
             }
             Metadata trailers = new Metadata();
-            trailers.put(OutboundPeerStream.DUPLICATE_TRAILER, "yes");
+            trailers.put(OutboundPeerStream.DUPLICATE_PROCESS_TRAILER, "yes");
             closeWithError(Status.PERMISSION_DENIED.withDescription(text), trailers);
         }
 

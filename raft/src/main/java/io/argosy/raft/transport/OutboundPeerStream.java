@@ -45,14 +45,14 @@ final class OutboundPeerStream {
 
     private static final long BACKOFF_MIN_MILLIS = 20;
     private static final long BACKOFF_MAX_MILLIS = 500;
-    private static final int PROBE_MILLIS = 100;
-    private static final int READY_BYTES = 256 << 10;
+    private static final int CONNECT_PROBE_TIMEOUT_MILLIS = 100;
+    private static final int ON_READY_THRESHOLD_BYTES = 256 << 10;
 
     /**
      * The gRPC trailer by which a peer says that it rejects the caller for running on a copy of a live replica's data
      * directory.
      */
-    static final Metadata.Key<String> DUPLICATE_TRAILER =
+    static final Metadata.Key<String> DUPLICATE_PROCESS_TRAILER =
             Metadata.Key.of("argosy-copy", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Callbacks for the stream's state changes, invoked without holding a lock. */
@@ -80,7 +80,7 @@ final class OutboundPeerStream {
 
         long nextSession();
 
-        StreamOpen handshake(long session);
+        StreamOpen buildHandshake(long session);
     }
 
     /** The connection resources that all streams of a transport share. */
@@ -98,7 +98,7 @@ final class OutboundPeerStream {
     private final PeerStreamKind kind;
     private final MethodDescriptor<OutboundRaftFrame, RaftFrame> method;
     private final ConnectionContext context;
-    private final StreamListener events;
+    private final StreamListener listener;
     private final long queueBytesMax;
 
     private Optional<ConnectionAttempt> current = Optional.empty();
@@ -117,15 +117,15 @@ final class OutboundPeerStream {
             PeerStreamKind kind,
             ConnectionContext context,
             long queueBytesMax,
-            StreamListener events) {
+            StreamListener listener) {
         this.peer = peer;
         this.address = address;
-        this.addressText = HostPortFormat.text(address);
+        this.addressText = HostPortFormat.format(address);
         this.kind = kind;
         this.method = kind.method();
         this.context = context;
         this.queueBytesMax = queueBytesMax;
-        this.events = events;
+        this.listener = listener;
     }
 
     void dial() {
@@ -216,12 +216,12 @@ final class OutboundPeerStream {
      */
     private void probe(SocketAddress peerAddress) {
         try (Socket socket = new Socket()) {
-            socket.connect(peerAddress, PROBE_MILLIS);
+            socket.connect(peerAddress, CONNECT_PROBE_TIMEOUT_MILLIS);
         } catch (IOException e) {
             // Only a refused connection proves that the peer's process is dead. Other errors are left for the next
             // reconnect attempt to report.
-            if (isConnectionRefused(e)) {
-                events.onConnectionRejected();
+            if (isConnectionRejected(e)) {
+                listener.onConnectionRejected();
             }
         }
     }
@@ -245,7 +245,7 @@ final class OutboundPeerStream {
                     wasOpen,
                     reason);
         } else {
-            events.onRejected(reason);
+            listener.onRejected(reason);
             log.warn(
                     "no stream, this replica or the peer is misconfigured peer={} address={} kind={} reason={}",
                     peer,
@@ -260,7 +260,7 @@ final class OutboundPeerStream {
      * localized. The kernel's connect timeout has the same type, but cannot occur here because this class times out
      * first.
      */
-    private static boolean isConnectionRefused(@Nullable Throwable failure) {
+    private static boolean isConnectionRejected(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
                 return !(cause instanceof ConnectTimeoutException);
@@ -290,14 +290,15 @@ final class OutboundPeerStream {
             if (ended) {
                 return;
             }
-            session = events.nextSession();
+            session = listener.nextSession();
             ClientCall<OutboundRaftFrame, RaftFrame> started =
-                    channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(READY_BYTES));
+                    channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(ON_READY_THRESHOLD_BYTES));
             call = Optional.of(started);
             started.start(this, new Metadata());
             started.request(1);
-            started.sendMessage(OutboundRaftFrame.of(
-                    RaftFrame.newBuilder().setOpen(events.handshake(session)).build()));
+            started.sendMessage(OutboundRaftFrame.of(RaftFrame.newBuilder()
+                    .setOpen(listener.buildHandshake(session))
+                    .build()));
         }
 
         synchronized boolean isOpen() {
@@ -378,7 +379,7 @@ final class OutboundPeerStream {
                 lastFailureReason = "";
             }
             log.info("stream to peer is open peer={} address={} kind={} session={}", peer, addressText, kind, session);
-            events.onOpened(session, frame.getOpen().getIncarnation());
+            listener.onOpened(session, frame.getOpen().getIncarnation());
         }
 
         @Override
@@ -403,14 +404,14 @@ final class OutboundPeerStream {
             channel.shutdownNow();
             Status status = Status.fromThrowable(failure);
             if (wasOpen) {
-                events.onBroken();
+                listener.onBroken();
             }
-            if (isConnectionRefused(status.getCause())) {
-                events.onConnectionRejected();
+            if (isConnectionRejected(status.getCause())) {
+                listener.onConnectionRejected();
             }
             Metadata trailers = Status.trailersFromThrowable(failure);
-            if (trailers != null && trailers.containsKey(DUPLICATE_TRAILER)) {
-                events.onRejectedAsDuplicate(String.valueOf(status.getDescription()));
+            if (trailers != null && trailers.containsKey(DUPLICATE_PROCESS_TRAILER)) {
+                listener.onRejectedAsDuplicate(String.valueOf(status.getDescription()));
             }
             scheduleReconnect(status, wasOpen, knockAt);
         }

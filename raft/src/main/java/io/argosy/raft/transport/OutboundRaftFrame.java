@@ -38,11 +38,11 @@ final class OutboundRaftFrame {
 
     static OutboundRaftFrame of(RaftMessage message) {
         return message instanceof RaftMessage.AppendRequest append
-                ? append(append)
+                ? ofAppendRequest(append)
                 : of(RaftFrameCodec.encode(message));
     }
 
-    private static OutboundRaftFrame append(RaftMessage.AppendRequest append) {
+    private static OutboundRaftFrame ofAppendRequest(RaftMessage.AppendRequest append) {
         int entriesBytes = 0;
         for (LogEntry entry : append.entries()) {
             entriesBytes = Math.addExact(entriesBytes, entry.frameBytes());

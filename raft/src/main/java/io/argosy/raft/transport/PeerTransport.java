@@ -37,7 +37,7 @@ public interface PeerTransport extends AutoCloseable {
 
     CompletableFuture<StoreDescription> describeStore(ReplicaId peer);
 
-    CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership);
+    CompletableFuture<Void> requestPeerToJoinGroup(ReplicaId peer, String groupName, Membership membership);
 
     /**
      * Requests snapshot or log data from a peer. Fails if the peer is unreachable or does not respond within a minute.
@@ -49,7 +49,7 @@ public interface PeerTransport extends AutoCloseable {
      * Returns whether the local wall clock disagrees with the clocks of a majority of replicas. If so, another replica
      * should be the leader (R62).
      */
-    default boolean hasWrongClock() {
+    default boolean isLocalClockSkewed() {
         return false;
     }
 
@@ -82,13 +82,13 @@ public interface PeerTransport extends AutoCloseable {
          * Called when a new stream for append requests to the peer has opened. {@code session} is the unique ID of that
          * stream.
          */
-        void onPeerReset(ReplicaId peer, long session);
+        void onPeerStreamOpened(ReplicaId peer, long session);
 
         /** Called when the append stream to the peer has broken. */
         void onPeerUnreachable(ReplicaId peer);
 
         /** Called when the peer's process has died: its connection was reset and a new one is refused. */
-        void onPeerLost(ReplicaId peer);
+        void onPeerProcessDied(ReplicaId peer);
 
         /** Handles a peer's request for snapshot or log data. The response may wait for disk I/O. */
         CompletableFuture<BulkTransferMessages.Response> onBulkRequest(
@@ -101,6 +101,6 @@ public interface PeerTransport extends AutoCloseable {
          *
          * @param recoveryEpoch the number of forced recoveries of the group, normally 0
          */
-        CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch);
+        CompletableFuture<Void> onJoinGroupRequest(String groupName, Membership membership, long recoveryEpoch);
     }
 }

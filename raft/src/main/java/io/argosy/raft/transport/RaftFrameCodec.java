@@ -42,7 +42,7 @@ final class RaftFrameCodec {
                     .setLastIndex(m.lastIndex())
                     .setLastTerm(m.lastTerm())
                     .setPreVote(m.preVote())
-                    .setTransfer(m.transfer())
+                    .setTransfer(m.leadershipTransfer())
                     .setLeaderLost(m.leaderLost())
                     .setHollow(m.backfilling())
                     .setGivesUp(m.discardsLostEntries()));
@@ -70,8 +70,8 @@ final class RaftFrameCodec {
                     .setCommitIndex(m.commitIndex())
                     .setReadRound(m.readRound())
                     .setSession(m.session())
-                    .setWindowEnd(m.hashWindowEnd())
-                    .setWindowHash(m.windowHash()));
+                    .setWindowEnd(m.appliedHashEndIndex())
+                    .setWindowHash(m.appliedEntriesHash()));
         } else if (message instanceof RaftMessage.HeartbeatResponse m) {
             frame.setHeartbeatResponse(HeartbeatResponse.newBuilder()
                     .setTerm(m.term())
@@ -80,7 +80,7 @@ final class RaftFrameCodec {
                     .setDurableIndex(m.durableIndex())
                     .setAppliedIndex(m.appliedIndex())
                     .setDiskSlow(m.diskSlow())
-                    .setCompleteFrom(m.completeFromIndex()));
+                    .setCompleteFrom(m.logCompleteFromIndex()));
         } else if (message instanceof RaftMessage.TimeoutNow m) {
             frame.setTimeoutNow(TimeoutNow.newBuilder().setTerm(m.term()));
         } else if (message instanceof RaftMessage.SnapshotOffer m) {
@@ -115,7 +115,7 @@ final class RaftFrameCodec {
                 .setCommitIndex(m.commitIndex())
                 .setSession(m.session())
                 .setEntryCount(m.entries().size())
-                .setAcknowledged(m.prevAcknowledged())
+                .setAcknowledged(m.prevEntryAcknowledged())
                 .build();
     }
 
@@ -145,7 +145,7 @@ final class RaftFrameCodec {
                         m.getPrevTerm(),
                         m.getCommitIndex(),
                         m.getSession(),
-                        entries(m),
+                        decodeEntries(m),
                         m.getAcknowledged());
             }
             case APPEND_RESPONSE -> {
@@ -194,7 +194,7 @@ final class RaftFrameCodec {
     }
 
     /** Decodes the log entries of an append request. Their payloads are views of the request's bytes, not copies. */
-    private static List<LogEntry> entries(AppendRequest append) throws BadFrameException {
+    private static List<LogEntry> decodeEntries(AppendRequest append) throws BadFrameException {
         ByteBuffer bytes = ByteStringArrayView.of(append.getEntries());
         int count = append.getEntryCount();
         if (count < 0 || count > bytes.remaining() / LogEntry.HEADER_BYTES) {

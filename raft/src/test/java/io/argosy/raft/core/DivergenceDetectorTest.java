@@ -83,7 +83,7 @@ class DivergenceDetectorTest {
         divergence.onLeaderHash(LEADER, 2048, 22);
         divergence.onLeaderHash(LEADER, 0, 0);
 
-        assertThat(divergence.newestEndIndex()).isEqualTo(2048);
+        assertThat(divergence.newestHashEndIndex()).isEqualTo(2048);
         assertThat(divergence.newestHash()).isEqualTo(22);
     }
 
@@ -109,6 +109,6 @@ class DivergenceDetectorTest {
 
         divergence.onLeaderHash(LEADER, 1024, 99);
 
-        assertThat(divergence.newestEndIndex()).isEqualTo(65 * 1024L);
+        assertThat(divergence.newestHashEndIndex()).isEqualTo(65 * 1024L);
     }
 }

@@ -38,7 +38,7 @@ class LostEntriesTest {
     /** The lost entries were durable once. */
     private static final LostEntryRange CORRUPT = new LostEntryRange(4, 5, true, false);
     /** The lost entries were durable once, and their terms are unknown. */
-    private static final LostEntryRange UNKNOWN = new LostEntryRange(4, 5, false, false);
+    private static final LostEntryRange RANGE_WITH_UNKNOWN_TERMS = new LostEntryRange(4, 5, false, false);
 
     private static RaftCoreFixture replicaWithLostEntries(int voters, LostEntryRange lost) {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, voters, 2, 0, 1, 1, 2, 2);
@@ -46,7 +46,7 @@ class LostEntriesTest {
         return node;
     }
 
-    private static VoteRequest abandoningVoteRequest(long term, long lastIndex, long lastTerm) {
+    private static VoteRequest voteRequestDiscardingLostEntries(long term, long lastIndex, long lastTerm) {
         return new VoteRequest(term, lastIndex, lastTerm, false, false, false, false, true);
     }
 
@@ -77,7 +77,7 @@ class LostEntriesTest {
         void readableEntryIsNotAbandoned() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
-            node.receiveAndRun(TWO, abandoningVoteRequest(3, 2, 1));
+            node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 2, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
@@ -86,7 +86,7 @@ class LostEntriesTest {
         void durableEntryIsNeverAbandoned() {
             RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
 
-            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
+            node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
@@ -95,7 +95,7 @@ class LostEntriesTest {
         void tornEntriesAreAbandonedIfNoReplicaHasThem() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
-            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
+            node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isTrue();
         }
@@ -107,7 +107,7 @@ class LostEntriesTest {
             node.core.requestSnapshot(2);
             assertThat(node.core.beginSnapshotInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
 
-            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
+            node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
@@ -131,7 +131,7 @@ class LostEntriesTest {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.receive(THREE, vote(3, 5, 2));
 
-            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
+            node.receiveAndRun(TWO, voteRequestDiscardingLostEntries(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.ALREADY_VOTED);
         }
@@ -154,7 +154,7 @@ class LostEntriesTest {
         @Test
         void lostEntriesAreAbandonedIfAMajorityNeverHadThem() {
             RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
 
             node.elect(TWO, THREE);
 
@@ -182,7 +182,7 @@ class LostEntriesTest {
             assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(vote(3, 3, 1));
             node.receiveAndRun(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
 
-            assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
+            assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(voteRequestDiscardingLostEntries(3, 3, 1));
             // Its own vote and that of 3 are enough by now.
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
         }
@@ -196,7 +196,7 @@ class LostEntriesTest {
             node.receive(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             node.receiveAndRun(THREE, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
-            assertThat(node.lastSentTo(THREE, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
+            assertThat(node.lastSentTo(THREE, VoteRequest.class)).isEqualTo(voteRequestDiscardingLostEntries(3, 3, 1));
 
             node.receive(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
 
@@ -204,7 +204,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void responseFromAnOlderTermDoesNotCountAsANack() {
+        void responseFromAnOlderTermDoesNotCountTowardsDiscardingLostEntries() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -289,13 +289,13 @@ class LostEntriesTest {
         }
 
         /** Waits for the time in which other replicas may still commit the lost entries. */
-        private RaftCoreFixture followerWhoWaitedLongEnough(LostEntryRange lost) {
+        private RaftCoreFixture followerPastOverwriteDelay(LostEntryRange lost) {
             RaftCoreFixture node = replicaWithLostEntries(3, lost);
-            waitLongEnough(node, 3);
+            advancePastOverwriteDelay(node, 3);
             return node;
         }
 
-        private void waitLongEnough(RaftCoreFixture node, long commitIndex) {
+        private void advancePastOverwriteDelay(RaftCoreFixture node, long commitIndex) {
             responseTo(node, append(3, 5, 2, commitIndex, List.of()));
             for (int i = 0; i < 130; i++) {
                 node.tickFor(10);
@@ -306,7 +306,7 @@ class LostEntriesTest {
 
         @Test
         void possiblyCommittedLostEntriesAreNotReplacedImmediately() {
-            RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
+            RaftCoreFixture node = replicaWithLostEntries(3, RANGE_WITH_UNKNOWN_TERMS);
 
             AppendResponse response = responseTo(node, append(3, 3, 1, 3, entries(4, 2, 2, 3)));
 
@@ -317,7 +317,7 @@ class LostEntriesTest {
 
         @Test
         void majorityThatNeedsTheCorruptReplicaMakesProgress() {
-            RaftCoreFixture node = followerWhoWaitedLongEnough(UNKNOWN);
+            RaftCoreFixture node = followerPastOverwriteDelay(RANGE_WITH_UNKNOWN_TERMS);
 
             AppendResponse behind = responseTo(node, append(3, 6, 3, 3, List.of()));
             AppendResponse replaced = responseTo(node, append(3, 3, 1, 3, entries(4, 2, 2, 3)));
@@ -335,7 +335,7 @@ class LostEntriesTest {
                     RaftCoreFixture.config(ONE),
                     new RestoredRaftState(whole.hardState(), whole.memberships(), 1, 5, whole.terms(), 0, true));
             node.core.onCorruption(List.of(new LostEntryRange(1, 5, false, false)));
-            waitLongEnough(node, 0);
+            advancePastOverwriteDelay(node, 0);
             Membership founding = node.core.membership().orElseThrow().membership();
             List<LogEntry> all = new ArrayList<>();
             all.add(LogEntry.of(1, 0, EntryType.CONFIG, founding.encode()));
@@ -363,7 +363,7 @@ class LostEntriesTest {
 
         @Test
         void replicaVotesAsIfItHadItsAbandonedEntriesUntilTheLeadersLogReplacesThem() {
-            RaftCoreFixture node = followerWhoWaitedLongEnough(UNKNOWN);
+            RaftCoreFixture node = followerPastOverwriteDelay(RANGE_WITH_UNKNOWN_TERMS);
             node.receive(TWO, append(3, 3, 1, 3, entries(4, 2)));
             RaftOutput.PersistRequest persist = node.takeEffects().persist().orElseThrow();
             assertThat(persist.truncateFrom()).hasValue(4);
@@ -410,10 +410,10 @@ class LostEntriesTest {
 
         /** If this replica led with a wrong preceding term, the replicas that have that entry would stop. */
         @Test
-        void lostPrecedingTermOfAnAbandonedLogIsTakenFromTheLeader() {
+        void lostPrevLogTermIsTakenFromTheLeaderWhenTheLogIsDiscarded() {
             for (int inFront = 0; inFront < 2; inFront++) {
                 RaftCoreFixture node = replicaThatLostItsOnlyFile();
-                waitLongEnough(node, 5);
+                advancePastOverwriteDelay(node, 5);
 
                 node.receive(
                         TWO, inFront == 0 ? append(3, 5, 2, 5, entries(6, 3)) : append(3, 4, 2, 5, entries(5, 2, 3)));
@@ -428,10 +428,10 @@ class LostEntriesTest {
         }
 
         @Test
-        void olderEntriesAreBackfilledBeforeALostTerm() {
+        void olderEntriesCanBeBackfilledEvenIfThePrevLogTermWasLost() {
             RaftCoreFixture node = replicaThatLostItsOnlyFile();
 
-            node.core.onPrepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
+            node.core.onEntriesPrepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
 
             assertThat(responseTo(node, append(3, 5, 2, 8, entries(6, 2, 2, 2))).rejected())
                     .isFalse();
@@ -440,13 +440,14 @@ class LostEntriesTest {
 
         @Test
         void repairedMembershipTakesEffectBeforeTheReplicaCanLead() {
-            RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
-            Membership later = node.core.membership().orElseThrow().membership().withFlush(RaftConfig.FlushMode.ASYNC);
+            RaftCoreFixture node = replicaWithLostEntries(3, RANGE_WITH_UNKNOWN_TERMS);
+            Membership later =
+                    node.core.membership().orElseThrow().membership().withFlushMode(RaftConfig.FlushMode.ASYNC);
             List<IndexedMembership> onDisk =
                     List.of(new IndexedMembership(1, RaftCoreFixture.group(3)), new IndexedMembership(4, later));
             node.receiveAndRun(TWO, append(3, 5, 2, 5, entries(6, 3)));
 
-            node.core.onRepaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)), onDisk);
+            node.core.onLogRepaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)), onDisk);
 
             assertThat(node.core.membership()).contains(new IndexedMembership(4, later));
             assertThat(node.core.isLogIntact()).isFalse();
@@ -454,14 +455,14 @@ class LostEntriesTest {
 
         @Test
         void membershipIsNoLongerInEffectWhenARepairReplacesItsEntry() {
-            RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
+            RaftCoreFixture node = replicaWithLostEntries(3, RANGE_WITH_UNKNOWN_TERMS);
             IndexedMembership founding = node.core.membership().orElseThrow();
-            Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
+            Membership later = founding.membership().withFlushMode(RaftConfig.FlushMode.ASYNC);
             node.receiveAndRun(TWO, append(3, 5, 2, 5, entries(6, 3)));
             List<TermStart> terms = List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2));
-            node.core.onRepaired(terms, List.of(founding, new IndexedMembership(4, later)));
+            node.core.onLogRepaired(terms, List.of(founding, new IndexedMembership(4, later)));
 
-            node.core.onRepaired(terms, List.of(founding));
+            node.core.onLogRepaired(terms, List.of(founding));
 
             assertThat(node.core.membership()).contains(founding);
         }
@@ -470,10 +471,10 @@ class LostEntriesTest {
         void candidateRestartsItsElectionOnAMembershipChange() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             IndexedMembership founding = node.core.membership().orElseThrow();
-            Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
+            Membership later = founding.membership().withFlushMode(RaftConfig.FlushMode.ASYNC);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
-            node.core.onRepaired(
+            node.core.onLogRepaired(
                     List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)),
                     List.of(founding, new IndexedMembership(4, later)));
 
@@ -484,9 +485,9 @@ class LostEntriesTest {
         void membershipPendingTruncationIsNotAdopted() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.receive(TWO, append(3, 3, 1, 3, entries(4, 3)));
-            Membership dropped = RaftCoreFixture.group(3).withFlush(RaftConfig.FlushMode.ASYNC);
+            Membership dropped = RaftCoreFixture.group(3).withFlushMode(RaftConfig.FlushMode.ASYNC);
 
-            node.core.onRepaired(
+            node.core.onLogRepaired(
                     List.of(new TermStart(1, 0)),
                     List.of(node.core.membership().orElseThrow(), new IndexedMembership(5, dropped)));
 
@@ -514,7 +515,7 @@ class LostEntriesTest {
         @Test
         @Tag("R26")
         void snapshotOlderThanTheAppliedStateIsDiscarded() {
-            RaftCoreFixture node = followerThatCommittedAllOfFive();
+            RaftCoreFixture node = followerWithFiveCommittedEntries();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
             node.core.requestSnapshot(4);
 
@@ -525,7 +526,7 @@ class LostEntriesTest {
 
         @Test
         void snapshotIsNotNeededOnceTheEntryThatBlockedApplyingIsRepaired() {
-            RaftCoreFixture node = followerThatCommittedAllOfFive();
+            RaftCoreFixture node = followerWithFiveCommittedEntries();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
             node.core.requestSnapshot(4);
 
@@ -537,7 +538,7 @@ class LostEntriesTest {
 
         @Test
         void lostStateMachineStillNeedsASnapshotAfterLogRepair() {
-            RaftCoreFixture node = followerThatCommittedAllOfFive();
+            RaftCoreFixture node = followerWithFiveCommittedEntries();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
             node.core.requestSnapshot(2);
             node.core.requestSnapshot(4);
@@ -592,7 +593,7 @@ class LostEntriesTest {
             assertThat(node.core.beginSnapshotInstall(7, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
         }
 
-        private static RaftCoreFixture followerThatCommittedAllOfFive() {
+        private static RaftCoreFixture followerWithFiveCommittedEntries() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.receiveAndRun(TWO, append(3, 5, 2, 5, List.of()));
             return node;
@@ -606,7 +607,8 @@ class LostEntriesTest {
             responseTo(node, append(3, 3, 1, 5, entries(4, 3, 3)));
             List<IndexedMembership> memberships = List.of(node.core.membership().orElseThrow());
 
-            node.core.onRepaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 3)), memberships);
+            node.core.onLogRepaired(
+                    List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 3)), memberships);
 
             assertThat(node.core.lastIndex()).isEqualTo(7);
             assertThat(node.core.commitIndex()).isEqualTo(5);

@@ -75,7 +75,7 @@ class MembershipRejectionTextsTest {
     @Test
     void laggingLearnerIsRejectedWithItsProgress() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.onPeerReset(FOUR, 14);
+        node.core.onPeerStreamOpened(FOUR, 14);
         node.core.changeMembership(new AddLearner(FOURTH_MEMBER), node.now());
         node.runUntilIdle();
         node.ackLastEntry(TWO);
@@ -132,7 +132,7 @@ class MembershipRejectionTextsTest {
                 "replica 2 reports a slow or full disk or a wrong clock, or is drained: choose another replica");
         assertTransferRejected(
                 node, THREE, "replica 3 does not respond to the leader: start it, or choose another replica");
-        rejection(
+        assertRejectionText(
                 node.core.transferLeadership(Optional.empty(), node.now()),
                 "no other voter is reachable, caught up and has a healthy disk: run 'argosy cluster status' for details");
         assertTransferRejected(node, ONE, "replica 1 is already the leader: no change is needed");
@@ -148,14 +148,14 @@ class MembershipRejectionTextsTest {
     }
 
     private static void assertRejected(RaftCoreFixture node, MembershipChange change, String text) {
-        rejection(node.core.changeMembership(change, node.now()), text);
+        assertRejectionText(node.core.changeMembership(change, node.now()), text);
     }
 
     private static void assertTransferRejected(RaftCoreFixture node, ReplicaId to, String text) {
-        rejection(node.core.transferLeadership(Optional.of(to), node.now()), text);
+        assertRejectionText(node.core.transferLeadership(Optional.of(to), node.now()), text);
     }
 
-    private static void rejection(RaftAdminDecision decision, String text) {
+    private static void assertRejectionText(RaftAdminDecision decision, String text) {
         assertThat(decision)
                 .isInstanceOfSatisfying(
                         RaftAdminDecision.Rejected.class,

@@ -58,7 +58,7 @@ class MembershipTest {
     /** Leader of three with replica 4 as an up-to-date learner. No message is in flight. */
     private static RaftCoreFixture leaderWithLearner() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.onPeerReset(FOUR, 14);
+        node.core.onPeerStreamOpened(FOUR, 14);
         changeMembership(node, new AddLearner(FOURTH_MEMBER));
         replicateToAll(node);
         node.sentMessages.clear();
@@ -133,7 +133,7 @@ class MembershipTest {
         @Tag("R49")
         void membershipChangeRequiresACommitInTheCurrentTerm() {
             RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
-            node.core.onPeerReset(FOUR, 14);
+            node.core.onPeerStreamOpened(FOUR, 14);
 
             assertThat(rejection(node, new AddLearner(FOURTH_MEMBER))).isEqualTo(Reason.TERM_NOT_OPEN);
             node.runUntilIdle();
@@ -286,8 +286,8 @@ class MembershipTest {
         void noReplicaIsRemovedWhileAnotherVoterReceivesASnapshot() {
             RestoredRaftState trimmed = RaftCoreFixture.trimmedLog(8, 6);
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), trimmed);
-            node.core.onPeerReset(TWO, 12);
-            node.core.onPeerReset(THREE, 13);
+            node.core.onPeerStreamOpened(TWO, 12);
+            node.core.onPeerStreamOpened(THREE, 13);
             node.elect(TWO);
             node.runUntilIdle();
             node.rejectAppend(TWO, 12, 8, 0, 2);
@@ -336,7 +336,7 @@ class MembershipTest {
 
         /** The leader that is to be removed does not count among those that would be left. */
         @Test
-        void dryRunValidatesLeaderRemovalLikeAnyOther() {
+        void dryRunValidatesLeaderRemovalLikeFollowerRemoval() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.setLogRange(1, 1);
             reportLogStart(node, TWO, 1);
@@ -360,7 +360,7 @@ class MembershipTest {
 
         /** A new leader doesn't know what the others hold until they have told it. */
         @Test
-        void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogs() {
+        void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogRanges() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.setLogRange(1, 1);
             reportLogStart(node, TWO, 1);
@@ -448,7 +448,7 @@ class MembershipTest {
         @Test
         void newLearnerGetsTheLog() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.onPeerReset(FOUR, 14);
+            node.core.onPeerStreamOpened(FOUR, 14);
 
             changeMembership(node, new AddLearner(FOURTH_MEMBER));
             node.runUntilIdle();
@@ -466,7 +466,7 @@ class MembershipTest {
             four.sentMessages.clear();
 
             four.receive(ONE, new TimeoutNow(1));
-            four.core.onPeerLost(ONE, four.now());
+            four.core.onPeerProcessDied(ONE, four.now());
             four.tickFor(5_000);
             four.runUntilIdle();
 
@@ -513,7 +513,7 @@ class MembershipTest {
         @Test
         void learnerThatLagsIsNotPromoted() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.onPeerReset(FOUR, 14);
+            node.core.onPeerStreamOpened(FOUR, 14);
             changeMembership(node, new AddLearner(FOURTH_MEMBER));
             node.runUntilIdle();
             node.ackLastEntry(TWO);
@@ -684,7 +684,7 @@ class MembershipTest {
                     2,
                     new IndexedMembership(1, group(2)),
                     new IndexedMembership(3, group(2).without(ONE)));
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             assertThat(node.core.term()).isEqualTo(1);
@@ -712,7 +712,7 @@ class MembershipTest {
                     new IndexedMembership(1, initial),
                     new IndexedMembership(3, group(2)),
                     new IndexedMembership(5, group(2).without(ONE)));
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.elect(TWO);
@@ -816,8 +816,8 @@ class MembershipTest {
         IndexedMembership initial = new IndexedMembership(1, new Membership(new UUID(1, 1), fourVoters()));
         // Leader 1 of term 1 adds 5 in an entry that only it has, and is cut off. 2 is elected by 3 and 4.
         RaftCoreFixture two = RaftCoreFixture.withMemberships(TWO, restoredState(3, 1, 0, 1), 1, initial);
-        two.core.onPeerReset(THREE, 13);
-        two.core.onPeerReset(FOUR, 14);
+        two.core.onPeerStreamOpened(THREE, 13);
+        two.core.onPeerStreamOpened(FOUR, 14);
         two.elect(THREE, FOUR);
         two.runUntilIdle();
 
@@ -1065,7 +1065,7 @@ class MembershipTest {
             tickWithResponses(node, 3_000, 1);
             assertThat(node.core.transferTarget()).isEmpty();
 
-            node.core.onPeerReset(THREE, 14);
+            node.core.onPeerStreamOpened(THREE, 14);
             node.runUntilIdle();
             node.ackAppend(THREE, 14, node.core.lastIndex());
             tickWithResponses(node, 700, 1);
@@ -1120,8 +1120,8 @@ class MembershipTest {
             RaftCoreFixture behind = follower(group(3).withPriority(THREE, 101));
             RaftCoreFixture ahead = follower(group(3).withPriority(ONE, 101));
 
-            behind.core.onPeerLost(TWO, behind.now());
-            ahead.core.onPeerLost(TWO, ahead.now());
+            behind.core.onPeerProcessDied(TWO, behind.now());
+            ahead.core.onPeerProcessDied(TWO, ahead.now());
 
             assertThat(behind.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(ahead.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);

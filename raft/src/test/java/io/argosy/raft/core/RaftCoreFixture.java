@@ -100,8 +100,8 @@ final class RaftCoreFixture {
     /** Leader of three in term 1: entry 1 is the membership, entry 2 its no-op; streams open, nothing answered yet. */
     static RaftCoreFixture leaderOfThree() {
         RaftCoreFixture node = of(ONE, 3, 0, 0);
-        node.core.onPeerReset(TWO, 12);
-        node.core.onPeerReset(THREE, 13);
+        node.core.onPeerStreamOpened(TWO, 12);
+        node.core.onPeerStreamOpened(THREE, 13);
         node.elect(TWO);
         return node;
     }

@@ -377,7 +377,7 @@ class RaftPaperTest {
         void firstSurvivorCampaignsImmediatelyWhenTheLeaderDies() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.core.onPeerLost(TWO, node.now());
+            node.core.onPeerProcessDied(TWO, node.now());
             node.takeEffects();
 
             assertThat(node.sentTo(THREE)).containsExactly(new VoteRequest(5, 2, 4, true, false, true, false));
@@ -387,7 +387,7 @@ class RaftPaperTest {
         void secondSurvivorCampaignsLaterThanTheFirst() {
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
-            three.core.onPeerLost(TWO, three.now());
+            three.core.onPeerProcessDied(TWO, three.now());
             assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(three.core.leader()).isEmpty();
 
@@ -398,7 +398,7 @@ class RaftPaperTest {
         void followerCrashTriggersNoElection() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.core.onPeerLost(THREE, node.now());
+            node.core.onPeerProcessDied(THREE, node.now());
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(node.core.leader()).contains(TWO);
@@ -409,13 +409,13 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.core.onPeerLost(TWO, node.now());
+            node.core.onPeerProcessDied(TWO, node.now());
             node.takeEffects();
             three.receive(ONE, node.lastSentTo(THREE, VoteRequest.class));
             three.takeEffects();
             assertThat(three.lastSentTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
             node.receive(THREE, three.lastSentTo(ONE, VoteResponse.class));
-            three.core.onPeerLost(TWO, three.now());
+            three.core.onPeerProcessDied(TWO, three.now());
             node.sentMessages.clear();
             node.tickFor(20);
             three.receive(ONE, node.lastSentTo(THREE, VoteRequest.class));
@@ -438,7 +438,7 @@ class RaftPaperTest {
         @Test
         void survivorWithTheLongerLogCampaignsWithoutWaitingForTheOtherCandidate() {
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4, 4).becomeFollower(4);
-            three.core.onPeerLost(TWO, three.now());
+            three.core.onPeerProcessDied(TWO, three.now());
 
             three.receive(ONE, new VoteRequest(5, 2, 4, true, false, true, false));
             three.takeEffects();
@@ -451,10 +451,10 @@ class RaftPaperTest {
         void simultaneousCandidatesDoNotSplitTheVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
-            three.core.onPeerLost(TWO, three.now());
+            three.core.onPeerProcessDied(TWO, three.now());
             three.tickUntil(RaftRole.PRE_CANDIDATE, 40);
             three.takeEffects();
-            node.core.onPeerLost(TWO, node.now());
+            node.core.onPeerProcessDied(TWO, node.now());
             node.takeEffects();
             VoteRequest ofThree = three.lastSentTo(ONE, VoteRequest.class);
             VoteRequest ofOne = node.lastSentTo(THREE, VoteRequest.class);
@@ -504,7 +504,7 @@ class RaftPaperTest {
         @Tag("R15")
         void newLeaderAppendsANoOpImmediately() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
             node.elect(TWO);
 
             AppendRequest first = node.lastSentTo(TWO, AppendRequest.class);
@@ -560,7 +560,7 @@ class RaftPaperTest {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 100, 200, 1 << 20, 1 << 20);
             RaftCoreFixture node = new RaftCoreFixture(small, restoredState(3, 0, 0));
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
             node.elect(TWO);
             node.ackAppend(TWO, 12, 2);
             node.runUntilIdle();
@@ -762,7 +762,7 @@ class RaftPaperTest {
             node.propose(10);
             node.runUntilIdle();
 
-            node.core.onPeerReset(TWO, 22);
+            node.core.onPeerStreamOpened(TWO, 22);
             node.ackAppend(TWO, 12, 3);
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(2);
@@ -813,7 +813,7 @@ class RaftPaperTest {
             node.core.onLogRead(TWO, 12, List.of());
             node.takeEffects();
             assertThat(node.sentTo(TWO, AppendRequest.class)).isEmpty();
-            node.core.onPeerReset(TWO, 13);
+            node.core.onPeerStreamOpened(TWO, 13);
             node.takeEffects();
             assertThat(node.logReads).hasSize(2);
             node.core.onLogRead(TWO, 13, entries(3, 4, 4));
@@ -869,7 +869,7 @@ class RaftPaperTest {
         @Test
         void replicationPausesForAFollowerThatNeedsTrimmedEntries() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), RaftCoreFixture.trimmedLog(8, 6));
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
             node.elect(TWO);
             node.rejectAppend(TWO, 12, 8, 0, 2);
             node.sentMessages.clear();
@@ -912,7 +912,7 @@ class RaftPaperTest {
                     true);
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), behind);
 
-            node.core.onPrepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
+            node.core.onEntriesPrepended(3, List.of(new TermStart(2, 1), new TermStart(4, 2)));
 
             node.receive(TWO, append(3, 7, 3, 7, entries(8, 3)));
             assertThat(node.core.lastIndex()).isEqualTo(8);
@@ -929,7 +929,7 @@ class RaftPaperTest {
             node.runUntilIdle();
             node.core.onApplied(3);
             node.core.onTrimmed(4);
-            node.core.onPeerReset(TWO, 22);
+            node.core.onPeerStreamOpened(TWO, 22);
             node.takeEffects();
             assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
 
@@ -960,7 +960,7 @@ class RaftPaperTest {
         void peerThatLostAckedEntriesIsProbedFromALowerIndex() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            node.core.onPeerReset(TWO, 22);
+            node.core.onPeerStreamOpened(TWO, 22);
             node.takeEffects();
             node.rejectAppend(TWO, 22, 2, 0, 1);
             node.takeEffects();
@@ -980,10 +980,10 @@ class RaftPaperTest {
             "f, '1,1,1,2,2,2,3,3,3,3,3'"
         })
         void leaderRepairsEveryFollowerOfFigure7(String name, String follower) {
-            RaftCoreFixture two = RaftCoreFixture.of(TWO, 3, 7, terms(follower));
+            RaftCoreFixture two = RaftCoreFixture.of(TWO, 3, 7, parseTerms(follower));
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 1, 1, 1);
             node.receiveAndRun(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
             node.elect(THREE);
 
             for (int round = 0; round < 20; round++) {
@@ -996,7 +996,7 @@ class RaftPaperTest {
             assertThat(node.core.peers().get(0).matchIndex()).isEqualTo(11);
         }
 
-        private static long[] terms(String csv) {
+        private static long[] parseTerms(String csv) {
             return Arrays.stream(csv.split(",")).mapToLong(Long::parseLong).toArray();
         }
 
@@ -1059,7 +1059,7 @@ class RaftPaperTest {
         @Tag("R14")
         void replicatedEntriesOfAnOlderTermDoNotCommit() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 2);
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
             node.elect(TWO);
             node.runUntilIdle();
 
@@ -1096,7 +1096,7 @@ class RaftPaperTest {
         /** R39: the same within one term, where the term of the request says nothing. */
         @Test
         @Tag("R20")
-        void writeOfTheSameTermDoesNotMakeReplacementEntriesDurable() {
+        void earlierWriteInTheSameTermDoesNotMarkOverwritingEntriesDurable() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0);
             node.receive(TWO, append(2, 1, 0, 0, entries(2, 1, 1)));
             node.takeEffects(); // carries term 2 and entries of term 1
@@ -1134,7 +1134,7 @@ class RaftPaperTest {
         /** R44. */
         @Test
         @Tag("R45")
-        void readIsConfirmedByARoundThatBeganAfterIt() {
+        void readIsConfirmedOnlyByAHeartbeatRoundStartedAfterIt() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             node.core.requestRead(7);
@@ -1173,8 +1173,8 @@ class RaftPaperTest {
         void duplicateResponsesOfOneVoterDoNotFormAMajority() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 5, 0, 0);
             node.elect(TWO, THREE);
-            node.core.onPeerReset(TWO, 12);
-            node.core.onPeerReset(THREE, 13);
+            node.core.onPeerStreamOpened(TWO, 12);
+            node.core.onPeerStreamOpened(THREE, 13);
             node.ackAppend(TWO, 12, 2);
             node.ackAppend(THREE, 13, 2);
             node.runUntilIdle();
@@ -1390,7 +1390,7 @@ class RaftPaperTest {
         @Test
         void replicaParticipatesAfterJoiningAGroup() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), UNINITIALIZED);
-            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerStreamOpened(TWO, 12);
 
             node.core.onJoined(group(3), node.now());
             node.elect(THREE);
@@ -1453,7 +1453,7 @@ class RaftPaperTest {
 
     private static RaftCoreFixture leaderAfterRejectedAppend() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-        node.core.onPeerReset(TWO, 12);
+        node.core.onPeerStreamOpened(TWO, 12);
         node.elect(TWO);
         node.rejectAppend(TWO, 12, 4, 4, 2);
         node.takeEffects();

@@ -42,7 +42,7 @@ class RoleChangeReasonTest {
                 node.core.setDiskFull(true);
                 completeTransfer(node);
             }
-            case LEADER_DOWN -> node.core.onPeerLost(TWO, node.now());
+            case LEADER_DOWN -> node.core.onPeerProcessDied(TWO, node.now());
             case LEADER_RESIGNED -> node.receive(TWO, new LeaderResigned(4));
             case TRANSFER_TARGET -> node.receive(TWO, new TimeoutNow(4));
         }

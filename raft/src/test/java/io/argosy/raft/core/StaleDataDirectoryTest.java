@@ -41,16 +41,19 @@ class StaleDataDirectoryTest {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         node.propose(10);
         node.takeEffects();
-        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevAcknowledged()).isTrue();
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevEntryAcknowledged())
+                .isTrue();
         node.propose(10);
         node.takeEffects();
-        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevAcknowledged()).isFalse();
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevEntryAcknowledged())
+                .isFalse();
 
-        node.core.onPeerReset(TWO, 22);
+        node.core.onPeerStreamOpened(TWO, 22);
         node.takeEffects();
 
         assertThat(node.lastSentTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(2);
-        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevAcknowledged()).isTrue();
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevEntryAcknowledged())
+                .isTrue();
     }
 
     /** R18: entries 3 and 4 of the copy were another leader's, and never committed. */

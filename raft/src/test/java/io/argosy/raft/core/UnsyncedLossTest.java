@@ -57,7 +57,7 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void replicaNeedsTheVotesOfAMajorityOfOthers() {
+    void replicaThatLostUnsyncedEntriesDoesNotCountItsOwnVote() {
         RaftCoreFixture node = replica();
         node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
@@ -109,7 +109,7 @@ class UnsyncedLossTest {
     }
 
     @Test
-    void commitsThatCountedLostEntriesAreAwaitedAcrossStreams() {
+    void recoveryWaitsForAllCommittedEntriesEvenAfterTheStreamReconnects() {
         RaftCoreFixture node = replica();
         responseTo(node, append(3, 5, 3, 3, List.of()));
 

@@ -11,21 +11,21 @@ import java.util.OptionalLong;
 /**
  * One place of the production sources with one rule broken.
  *
- * @param rule as in docs/internals/raft-rules.md
+ * @param raftRuleId as in docs/internals/raft-rules.md
  * @param killingTest the test that must notice, Class.method; empty if seeds must
- * @param firstSeed the seed that killed it before, which is tried first
+ * @param knownKillingSeed the seed that killed it before, which is tried first
  * @param file below {@code io/argosy/raft}
  */
 record Mutant(
-        String rule,
+        String raftRuleId,
         String description,
         Optional<String> killingTest,
-        OptionalLong firstSeed,
+        OptionalLong knownKillingSeed,
         String file,
         String originalText,
         String mutatedText) {
 
-    private static final String FIRST_SEED = "seeds, first ";
+    private static final String KILLING_SEED_PREFIX = "seeds, first ";
 
     /** Reads the format that the file's head explains. */
     static List<Mutant> loadAll(Path list) throws IOException {
@@ -43,8 +43,8 @@ record Mutant(
                     String by = head[2].strip();
                     Optional<String> script =
                             by.startsWith("script ") ? Optional.of(by.substring(7)) : Optional.empty();
-                    OptionalLong firstSeed = by.startsWith(FIRST_SEED)
-                            ? OptionalLong.of(Long.parseLong(by.substring(FIRST_SEED.length())))
+                    OptionalLong firstSeed = by.startsWith(KILLING_SEED_PREFIX)
+                            ? OptionalLong.of(Long.parseLong(by.substring(KILLING_SEED_PREFIX.length())))
                             : OptionalLong.empty();
                     result.add(new Mutant(
                             head[0].strip(), head[1].strip(), script, firstSeed, file, from.toString(), to.toString()));
@@ -94,6 +94,6 @@ record Mutant(
 
     @Override
     public String toString() {
-        return rule + ": " + description;
+        return raftRuleId + ": " + description;
     }
 }

@@ -54,7 +54,7 @@ public final class MutantDetector {
 
     /** Finds a seed that fails and makes it smaller: {@link io.argosy.raft.sim.ShrunkSeed}, as texts. */
     public static List<String> shrink(int runsMax) {
-        return ShrunkSeed.firstOf(1, runsMax).texts();
+        return ShrunkSeed.shrinkFirstFailingSeed(1, runsMax).fieldsAsStrings();
     }
 
     /** Runs one test. Returns what it said, or an empty text if it passed. */

@@ -26,7 +26,7 @@ public final class MutantRun {
     private static final long SEEDS_MAX = 1_000_000;
 
     /** A script hangs if it needs this much longer than ten times its duration without the mutant. */
-    private static final long HANG_SECONDS = 20;
+    private static final long HANG_TIMEOUT_SECONDS = 20;
 
     private final Options options;
     private final Verdicts verdicts;
@@ -39,11 +39,16 @@ public final class MutantRun {
     }
 
     /**
-     * @param seconds of a core, for each mutant
-     * @param minutes the time limit; the next run resumes the unfinished mutants
+     * @param cpuSecondsPerMutant of a core, for each mutant
+     * @param timeLimitMinutes the time limit; the next run resumes the unfinished mutants
      * @param filters a mutant is chosen if it contains any of them; all are if there is none
      */
-    private record Options(long seconds, long minutes, boolean resume, boolean table, List<String> filters) {
+    private record Options(
+            long cpuSecondsPerMutant,
+            long timeLimitMinutes,
+            boolean resume,
+            boolean printSavedVerdictsOnly,
+            List<String> filters) {
 
         static Options of(String[] args) {
             List<String> filters = new ArrayList<>();
@@ -78,7 +83,7 @@ public final class MutantRun {
      */
     public static void main(String[] args) throws Exception {
         Options options = Options.of(args);
-        long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(options.minutes);
+        long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(options.timeLimitMinutes);
         System.exit(new MutantRun(options, Verdicts.load(VERDICT_FILE), endNanos).run());
     }
 
@@ -107,7 +112,7 @@ public final class MutantRun {
         for (int i = 0; i < chosen.size(); i++) {
             Mutant mutant = chosen.get(i);
             Verdict verdict = results.get(i).get();
-            boolean survives = verdict.killedBy().isEmpty() && verdict.seconds() >= options.seconds;
+            boolean survives = verdict.killedBy().isEmpty() && verdict.cpuSeconds() >= options.cpuSecondsPerMutant;
             killed += verdict.killedBy().isEmpty() ? 0 : 1;
             survived += survives ? 1 : 0;
             open += verdict.killedBy().isEmpty() && !survives ? 1 : 0;
@@ -122,7 +127,7 @@ public final class MutantRun {
 
     private Verdict verdictOf(Mutant mutant) throws Exception {
         Verdict verdict = options.resume ? verdicts.of(mutant) : Verdict.NONE;
-        if (verdict.killedBy().isEmpty() && !options.table) {
+        if (verdict.killedBy().isEmpty() && !options.printSavedVerdictsOnly) {
             verdict = tryToKill(mutant, verdict);
             verdicts.save(mutant, verdict);
         }
@@ -141,10 +146,10 @@ public final class MutantRun {
         System.out.printf(
                 Locale.ROOT,
                 "| %s | %s | %s | %s |%n",
-                mutant.rule(),
+                mutant.raftRuleId(),
                 mutant.description(),
                 killedBy,
-                mutant.killingTest().isPresent() ? "-" : verdict.seeds());
+                mutant.killingTest().isPresent() ? "-" : verdict.seedCount());
     }
 
     private Verdict tryToKill(Mutant mutant, Verdict before) throws Exception {
@@ -155,20 +160,20 @@ public final class MutantRun {
         MutatedClasses classes = mutant.load(source);
         Class<?> killing = classes.loadClass(MutantDetector.class.getName());
         if (mutant.killingTest().isPresent()) {
-            return killWithTest(killing, mutant.killingTest().get());
+            return runTestAgainstMutant(killing, mutant.killingTest().get());
         }
-        if (mutant.firstSeed().isPresent()) {
-            long seed = mutant.firstSeed().getAsLong();
+        if (mutant.knownKillingSeed().isPresent()) {
+            long seed = mutant.knownKillingSeed().getAsLong();
             String failure = runSeeds(killing, seed, 1, Long.MAX_VALUE)[2];
             if (!failure.isEmpty() && passesWithoutMutant(seed)) {
                 return killedVerdict(failureSummary(failure), seed, 0);
             }
             System.err.println("seed " + seed + " no longer kills '" + mutant + "': update it in " + MUTANTS_FILE);
         }
-        return killWithSeeds(killing, before);
+        return runSeedsUntilMutantIsKilled(killing, before);
     }
 
-    private Verdict killWithTest(Class<?> killing, String script) throws Exception {
+    private Verdict runTestAgainstMutant(Class<?> killing, String script) throws Exception {
         int dot = script.lastIndexOf('.');
         String inClass = script.substring(0, dot);
         String method = script.substring(dot + 1);
@@ -180,17 +185,17 @@ public final class MutantRun {
         }
         FutureTask<String> attempt = new FutureTask<>(() -> (String)
                 killing.getMethod("byScript", String.class, String.class).invoke(null, inClass, method));
-        String said = await(attempt, HANG_SECONDS + TimeUnit.NANOSECONDS.toSeconds(10 * soundNanos));
+        String said = await(attempt, HANG_TIMEOUT_SECONDS + TimeUnit.NANOSECONDS.toSeconds(10 * soundNanos));
         return said.isEmpty()
-                ? new Verdict(Optional.empty(), 0, options.seconds)
+                ? new Verdict(Optional.empty(), 0, options.cpuSecondsPerMutant)
                 : killedVerdict("`" + method + "`", 0, 0);
     }
 
-    private Verdict killWithSeeds(Class<?> killing, Verdict before) throws Exception {
-        long done = before.seeds();
-        double seconds = before.seconds();
-        while (seconds < options.seconds && System.nanoTime() < endNanos) {
-            long cpuNanosMax = (long) ((options.seconds - seconds) * 1e9);
+    private Verdict runSeedsUntilMutantIsKilled(Class<?> killing, Verdict before) throws Exception {
+        long done = before.seedCount();
+        double seconds = before.cpuSeconds();
+        while (seconds < options.cpuSecondsPerMutant && System.nanoTime() < endNanos) {
+            long cpuNanosMax = (long) ((options.cpuSecondsPerMutant - seconds) * 1e9);
             String[] parts = runSeeds(killing, done + 1, SEEDS_MAX, cpuNanosMax);
             done += Long.parseLong(parts[0]);
             seconds += Double.parseDouble(parts[1]);
@@ -211,7 +216,7 @@ public final class MutantRun {
                 () -> (String) killing.getMethod("bySeeds", long.class, long.class, long.class, long.class)
                         .invoke(null, first, seeds, cpuNanosMax, seeds == 1 ? Long.MAX_VALUE : endNanos));
         // A machine that does other work as well gives it less than a core.
-        return await(attempt, 4 * options.seconds + 60).split("\\|", 3);
+        return await(attempt, 4 * options.cpuSecondsPerMutant + 60).split("\\|", 3);
     }
 
     private static boolean passesWithoutMutant(long seed) {
@@ -250,10 +255,10 @@ public final class MutantRun {
 
     /**
      * @param killedBy what killed it, if anything did
-     * @param seeds the seed that killed it, or the number of seeds that it survived so far
-     * @param seconds of a core that they took
+     * @param seedCount the seed that killed it, or the number of seeds that it survived so far
+     * @param cpuSeconds of a core that they took
      */
-    private record Verdict(Optional<String> killedBy, long seeds, double seconds) {
+    private record Verdict(Optional<String> killedBy, long seedCount, double cpuSeconds) {
         static final Verdict NONE = new Verdict(Optional.empty(), 0, 0);
     }
 
@@ -292,7 +297,8 @@ public final class MutantRun {
 
         synchronized void save(Mutant mutant, Verdict verdict) throws IOException {
             lines.removeIf(line -> line.startsWith(key(mutant)));
-            lines.add(key(mutant) + verdict.killedBy().orElse("") + "\t" + verdict.seeds() + "\t" + verdict.seconds());
+            lines.add(key(mutant) + verdict.killedBy().orElse("") + "\t" + verdict.seedCount() + "\t"
+                    + verdict.cpuSeconds());
             Files.write(file, lines);
         }
     }

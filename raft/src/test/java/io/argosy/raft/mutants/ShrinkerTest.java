@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ShrinkerTest {
 
     @Test
-    void shrunkRunStillBreaksTheSameRuleAndItsCommandReplaysIt() throws Exception {
+    void shrunkRunViolatesTheSameInvariantAndIsReproducibleFromItsCommandLine() throws Exception {
         Mutant mutant = Mutant.loadAll(Path.of("src/test/mutants/mutants.txt")).stream()
                 .filter(m -> m.description().equals("an append always replaces the entries after it"))
                 .findFirst()

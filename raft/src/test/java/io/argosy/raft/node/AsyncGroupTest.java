@@ -32,7 +32,7 @@ class AsyncGroupTest {
     void useSeparateDisks() {
         for (int i = 1; i <= 3; i++) {
             disks.put(i, new FaultyDisk(new SplittableRandom(i)));
-            replicas.disk(i, disk(i));
+            replicas.withDisk(i, disk(i));
         }
     }
 
@@ -53,15 +53,15 @@ class AsyncGroupTest {
         return replicas.commit(command).index();
     }
 
-    private void change(RaftConfig.FlushMode flush) {
+    private void changeFlushMode(RaftConfig.FlushMode flush) {
         RaftAdminResult result =
                 replicas.leaderNode().operations().changeFlushMode(flush).join();
         assertThat(result).isInstanceOf(RaftAdminResult.Done.class);
     }
 
-    private DiskReplicaStore afterLossOfPower(int replica) throws IOException {
+    private DiskReplicaStore openStoreAfterPowerLoss(int replica) throws IOException {
         FaultyDisk left = disk(replica).crash();
-        return DiskReplicaStore.openWithoutThread(
+        return DiskReplicaStore.openWithoutMaintenanceThread(
                 left, replicas.directoryOf(id(replica)), storage(RaftConfig.FlushMode.FSYNC), UUID::randomUUID);
     }
 
@@ -70,14 +70,14 @@ class AsyncGroupTest {
         replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).bootstrapped();
         // A leader rejects changes until it has committed an entry of its own term.
         commit("first");
-        change(RaftConfig.FlushMode.ASYNC);
+        changeFlushMode(RaftConfig.FlushMode.ASYNC);
         commit("in memory");
-        change(RaftConfig.FlushMode.FSYNC);
+        changeFlushMode(RaftConfig.FlushMode.FSYNC);
         long index = commit("on disk");
 
         int whole = 0;
         for (int i = 1; i <= 3; i++) {
-            try (DiskReplicaStore store = afterLossOfPower(i)) {
+            try (DiskReplicaStore store = openStoreAfterPowerLoss(i)) {
                 if (store.log().lastIndex() >= index) {
                     assertThat(store.hardState().highestLogEnd()).isEqualTo(LogEnd.NONE);
                     whole++;
@@ -96,9 +96,9 @@ class AsyncGroupTest {
         long index = commit("in memory");
 
         await().until(() -> replicas.node(follower).status().appliedIndex() >= index);
-        assertThat(replicas.node(follower).status().membership().orElseThrow().isAsync())
+        assertThat(replicas.node(follower).status().membership().orElseThrow().usesAsyncFlush())
                 .isTrue();
-        try (DiskReplicaStore store = afterLossOfPower(follower)) {
+        try (DiskReplicaStore store = openStoreAfterPowerLoss(follower)) {
             assertThat(store.hardState().highestLogEnd().isUnknown()).isTrue();
         }
     }
@@ -112,7 +112,7 @@ class AsyncGroupTest {
         }
         disks.put(victim, disk(victim).crash());
         replicas.stop(victim);
-        replicas.disk(victim, disk(victim));
+        replicas.withDisk(victim, disk(victim));
         replicas.deleteState(victim);
         replicas.start(victim);
         long index = commit("after");

@@ -11,21 +11,21 @@ import org.junit.jupiter.api.Test;
 
 class CacheEvictionAgeTrackerTest {
 
-    private static final long SPAN = CacheEvictionAgeTracker.SAMPLE_INTERVAL_NANOS;
+    private static final long INTERVAL_NANOS = CacheEvictionAgeTracker.SAMPLE_INTERVAL_NANOS;
 
     @Test
-    void entryIsOldAfterOneToTwoIntervals() {
+    void entryBecomesEvictableAfterOneToTwoSampleIntervals() {
         CacheEvictionAgeTracker recent = new CacheEvictionAgeTracker(0);
 
-        assertThat(recent.evictableUpTo(10, SPAN - 1)).isZero();
-        assertThat(recent.evictableUpTo(20, SPAN)).isZero();
-        assertThat(recent.evictableUpTo(30, 2 * SPAN - 1)).isZero();
-        assertThat(recent.evictableUpTo(40, 2 * SPAN)).isEqualTo(20);
-        assertThat(recent.evictableUpTo(50, 3 * SPAN)).isEqualTo(40);
+        assertThat(recent.evictableUpTo(10, INTERVAL_NANOS - 1)).isZero();
+        assertThat(recent.evictableUpTo(20, INTERVAL_NANOS)).isZero();
+        assertThat(recent.evictableUpTo(30, 2 * INTERVAL_NANOS - 1)).isZero();
+        assertThat(recent.evictableUpTo(40, 2 * INTERVAL_NANOS)).isEqualTo(20);
+        assertThat(recent.evictableUpTo(50, 3 * INTERVAL_NANOS)).isEqualTo(40);
     }
 
     @Test
-    void onlyDroppedEntriesAreNoLongerFound() {
+    void tailCacheEvictsOnlyEntriesUpToTheGivenIndex() {
         LogTailCache tail = new LogTailCache(Long.MAX_VALUE);
         tail.add(entries(1, 9), 0);
 

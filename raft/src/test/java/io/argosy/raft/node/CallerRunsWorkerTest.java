@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class CallerRunsWorkerTest {
 
-    private static final long LONG_NANOS = Duration.ofSeconds(60).toNanos();
+    private static final long LONG_WAIT_NANOS = Duration.ofSeconds(60).toNanos();
 
     private final WorkerThreadSignal signal = new WorkerThreadSignal();
     private final CallerRunsWorker runner =
@@ -24,7 +24,7 @@ class CallerRunsWorkerTest {
     private final AtomicReference<Throwable> exitCause = new AtomicReference<>();
     private final Thread workerThread = new Thread(() -> {
         try {
-            signal.run(runner);
+            signal.runWorker(runner);
         } catch (RuntimeException e) {
             exitCause.set(e);
         }
@@ -32,22 +32,22 @@ class CallerRunsWorkerTest {
 
     /** Each turn takes all work there is. Only one at a time may be in it. */
     private static final class CountingWorker implements SteppedWorker {
-        private volatile long idleNanos = LONG_NANOS;
-        final AtomicInteger steps = new AtomicInteger();
+        private volatile long idleNanos = LONG_WAIT_NANOS;
+        final AtomicInteger stepCount = new AtomicInteger();
         final AtomicInteger pendingWork = new AtomicInteger();
         final List<Thread> stepThreads = new ArrayList<>();
         private boolean inStep;
         private int completedWork;
         private volatile boolean finished;
-        private volatile boolean broken;
-        private volatile boolean unfinished;
+        private volatile boolean throwsInStep;
+        private volatile boolean requestsAnotherStep;
 
         @Override
         public long step() {
             assertThat(inStep).isFalse();
             inStep = true;
-            steps.incrementAndGet();
-            if (broken) {
+            stepCount.incrementAndGet();
+            if (throwsInStep) {
                 throw new IllegalStateException("broken");
             }
             int taken = pendingWork.get();
@@ -57,7 +57,7 @@ class CallerRunsWorkerTest {
             completedWork += taken;
             pendingWork.addAndGet(-taken);
             inStep = false;
-            return finished ? ENDED : unfinished ? 0 : 1;
+            return finished ? WORKER_STOPPED : requestsAnotherStep ? 0 : 1;
         }
 
         @Override
@@ -99,18 +99,18 @@ class CallerRunsWorkerTest {
     void workerThreadIsWokenIfACallerSchedulesEarlierWork() {
         runner.setWorker(worker);
         parkWorkerThread();
-        int before = worker.steps.get();
+        int before = worker.stepCount.get();
         worker.idleNanos = 0;
 
         runner.signal();
 
-        await().until(() -> worker.steps.get() > before + 10);
+        await().until(() -> worker.stepCount.get() > before + 10);
     }
 
     @Test
     void unfinishedStepIsFollowedByAnother() {
         runner.setWorker(worker);
-        worker.unfinished = true;
+        worker.requestsAnotherStep = true;
 
         assertThat(runner.step()).isZero();
 
@@ -157,7 +157,7 @@ class CallerRunsWorkerTest {
     void failureOnACallersThreadEndsTheWorkerThread() throws InterruptedException {
         runner.setWorker(worker);
         parkWorkerThread();
-        worker.broken = true;
+        worker.throwsInStep = true;
 
         runner.signal();
         workerThread.join(60_000);

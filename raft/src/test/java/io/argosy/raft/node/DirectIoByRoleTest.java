@@ -24,7 +24,7 @@ class DirectIoByRoleTest {
             public DiskFile open(Path file, boolean create) throws IOException {
                 return new ForwardingFile(super.open(file, create)) {
                     @Override
-                    public OptionalInt directBlockBytes(long appendBytes) {
+                    public OptionalInt directIoBlockBytes(long appendBytes) {
                         directIoReplicas.add(replica);
                         return OptionalInt.empty();
                     }
@@ -37,7 +37,7 @@ class DirectIoByRoleTest {
     void onlyFollowersMayBypassThePageCache() throws IOException {
         try (Replicas replicas = Replicas.inMemory(Path.of("/group"), 3, new MemoryNetwork())) {
             for (int replica = 1; replica <= 3; replica++) {
-                replicas.disk(replica, diskOf(replica));
+                replicas.withDisk(replica, diskOf(replica));
             }
             replicas.bootstrapped().commit("first");
             replicas.awaitCommands(commands -> commands.contains("first"));

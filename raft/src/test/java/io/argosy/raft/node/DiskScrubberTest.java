@@ -1,7 +1,7 @@
 package io.argosy.raft.node;
 
 import static io.argosy.raft.storage.TestStores.appendAndSync;
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -54,7 +54,7 @@ class DiskScrubberTest {
     /** Eight files of the log, 2 MB. */
     @BeforeEach
     void writeSampleLog() throws IOException {
-        joinAlone(store, new UUID(1, 1));
+        joinSingleMemberGroup(store, new UUID(1, 1));
         store.saveHardState(new HardState(4, Optional.of(new ReplicaId(2))));
         for (long index = 2; index < 202; index++) {
             byte[] payload = new byte[10_000];
@@ -83,7 +83,7 @@ class DiskScrubberTest {
         public void restore(Path directory) {}
 
         @Override
-        public Optional<CheckedFile> checkFileAfter(String name) {
+        public Optional<CheckedFile> verifyNextStateFile(String name) {
             return Optional.ofNullable(stateFiles.higherEntry(name))
                     .map(file -> new CheckedFile(
                             file.getKey(), 1000, Optional.of(file.getValue()).filter(v -> !v.isEmpty())));
@@ -215,7 +215,7 @@ class DiskScrubberTest {
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().degradedFiles()).containsExactly(SEALED_SEGMENT);
             assertThat(corruptionReports).isEqualTo(1);
-            assertThat(store.log().repairRanges().get(0).from()).isEqualTo(1);
+            assertThat(store.log().rangesToRepair().get(0).from()).isEqualTo(1);
             rewriteFirstFile();
             scrub.step(nowNanos);
             assertThat(scrub.status().openIssues()).isEmpty();
@@ -229,8 +229,8 @@ class DiskScrubberTest {
     }
 
     private void rewriteFirstFile() throws IOException {
-        var range = store.log().repairRanges().get(0);
-        try (var patch = store.beginReplacement(range, 0)) {
+        var range = store.log().rangesToRepair().get(0);
+        try (var patch = store.beginReplacementSegment(range, 0)) {
             while (!patch.isComplete()) {
                 patch.add(store.log().read(patch.nextIndex(), 1 << 20));
             }
@@ -240,7 +240,7 @@ class DiskScrubberTest {
     }
 
     @Test
-    void smallFileIsRewrittenAfterAnyFlippedByte() throws IOException {
+    void metadataFileIsRewrittenAfterAnyFlippedByte() throws IOException {
         for (String name : List.of("identity", "hardstate", "tailmark", "membership", "00000000000000000001.index")) {
             Path file = DIRECTORY.resolve(name);
             byte[] whole = disk.content(file);
@@ -333,7 +333,7 @@ class DiskScrubberTest {
     /** A sector that cannot be read any more is damage, not the end of the replica. */
     @Test
     void unreadableSectorIsCorruption() throws IOException {
-        disk.unreadable(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 70_000, 512);
+        disk.makeUnreadable(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 70_000, 512);
         DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
         runScrubs(scrub, 1);

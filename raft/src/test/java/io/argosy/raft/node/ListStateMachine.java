@@ -18,18 +18,18 @@ final class ListStateMachine implements StateMachine {
     private List<String> durableCommands = List.of();
     private long appliedIndex;
     private volatile long durableIndex;
-    private volatile long neededFromIndex = Long.MAX_VALUE;
+    private volatile long firstNeededIndex = Long.MAX_VALUE;
     private volatile boolean diskFull;
     private final List<String> rejectedBatches = new ArrayList<>();
 
     /** Entries from the index on are still referred to. */
     void retainFrom(long fromIndex) {
-        neededFromIndex = fromIndex;
+        firstNeededIndex = fromIndex;
     }
 
     @Override
     public long firstNeededIndex() {
-        return neededFromIndex;
+        return firstNeededIndex;
     }
 
     /** The machine as it is found after its process ended. */
@@ -39,7 +39,7 @@ final class ListStateMachine implements StateMachine {
         found.durableCommands = durableCommands;
         found.appliedIndex = durableIndex;
         found.durableIndex = durableIndex;
-        found.neededFromIndex = neededFromIndex;
+        found.firstNeededIndex = firstNeededIndex;
         return found;
     }
 
@@ -49,7 +49,7 @@ final class ListStateMachine implements StateMachine {
     }
 
     /** Whether the disk of the state is. */
-    void full(boolean isFull) {
+    void setDiskFull(boolean isFull) {
         diskFull = isFull;
     }
 

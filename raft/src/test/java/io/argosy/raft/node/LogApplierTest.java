@@ -30,7 +30,7 @@ class LogApplierTest {
     @BeforeEach
     void open() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        store = DiskReplicaStore.openWithoutThread(
+        store = DiskReplicaStore.openWithoutMaintenanceThread(
                 disk, Path.of("/store"), RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         LogTailCache tail = new LogTailCache(Long.MAX_VALUE);
         tail.add(
@@ -97,7 +97,7 @@ class LogApplierTest {
 
     @Test
     void batchThatHitsAFullDiskIsRetriedBeforeAnythingElse() {
-        machine.full(true);
+        machine.setDiskFull(true);
         applier.applyUpTo(2, true);
         assertThat(runUntilIdle()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
         assertThat(applier.appliedIndex()).isZero();
@@ -107,7 +107,7 @@ class LogApplierTest {
         runUntilIdle();
         assertThat(machine.rejectedBatches()).containsExactly("1 to 2", "1 to 2");
 
-        machine.full(false);
+        machine.setDiskFull(false);
         runUntilIdle();
         assertThat(applier.appliedIndex()).isEqualTo(5);
         assertThat(machine.commands()).hasSize(5);
@@ -115,11 +115,11 @@ class LogApplierTest {
 
     @Test
     void fullDiskDoesNotBlockAStop() {
-        machine.full(true);
+        machine.setDiskFull(true);
         applier.applyUpTo(2, true);
         runUntilIdle();
 
         applier.drainAndStop();
-        assertThat(applier.step()).isEqualTo(SteppedWorker.ENDED);
+        assertThat(applier.step()).isEqualTo(SteppedWorker.WORKER_STOPPED);
     }
 }

@@ -18,16 +18,16 @@ final class MemoryNetwork {
 
     private final Map<ReplicaId, MemoryTransport> transports = new ConcurrentHashMap<>();
     private final Set<ReplicaId> isolatedReplicas = ConcurrentHashMap.newKeySet();
-    private final Set<ReplicaId> deafToAdoption = ConcurrentHashMap.newKeySet();
-    private final Set<ReplicaId> wrongClocks = ConcurrentHashMap.newKeySet();
+    private final Set<ReplicaId> replicasUnableToJoin = ConcurrentHashMap.newKeySet();
+    private final Set<ReplicaId> replicasWithClockSkew = ConcurrentHashMap.newKeySet();
     private final AtomicLong sessionCounter = new AtomicLong();
 
     /** Whether the replica can be asked to adopt a group. */
     void allowJoins(ReplicaId replica, boolean possible) {
         if (possible) {
-            deafToAdoption.remove(replica);
+            replicasUnableToJoin.remove(replica);
         } else {
-            deafToAdoption.add(replica);
+            replicasUnableToJoin.add(replica);
         }
     }
 
@@ -37,7 +37,7 @@ final class MemoryNetwork {
 
     /** This replica reports that its clock differs from the others. */
     void reportClockSkew(ReplicaId replica) {
-        wrongClocks.add(replica);
+        replicasWithClockSkew.add(replica);
     }
 
     /** Nothing reaches the replica or comes from it. */
@@ -89,7 +89,7 @@ final class MemoryNetwork {
 
         private void link(ReplicaId peer) {
             if (connectedPeers.add(peer)) {
-                listener.ifPresent(l -> l.onPeerReset(peer, sessionCounter.incrementAndGet()));
+                listener.ifPresent(l -> l.onPeerStreamOpened(peer, sessionCounter.incrementAndGet()));
             }
         }
 
@@ -108,8 +108,8 @@ final class MemoryNetwork {
         }
 
         @Override
-        public boolean hasWrongClock() {
-            return wrongClocks.contains(self);
+        public boolean isLocalClockSkewed() {
+            return replicasWithClockSkew.contains(self);
         }
 
         @Override
@@ -139,10 +139,10 @@ final class MemoryNetwork {
         }
 
         @Override
-        public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership) {
+        public CompletableFuture<Void> requestPeerToJoinGroup(ReplicaId peer, String groupName, Membership membership) {
             return listenerOf(peer)
-                    .filter(l -> !deafToAdoption.contains(peer))
-                    .map(l -> l.adoptGroup(groupName, membership, 0))
+                    .filter(l -> !replicasUnableToJoin.contains(peer))
+                    .map(l -> l.onJoinGroupRequest(groupName, membership, 0))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
 
@@ -157,7 +157,7 @@ final class MemoryNetwork {
             if (transports.remove(self, this)) {
                 for (MemoryTransport peer : new HashSet<>(transports.values())) {
                     peer.unlink(self);
-                    peer.listener.ifPresent(l -> l.onPeerLost(self));
+                    peer.listener.ifPresent(l -> l.onPeerProcessDied(self));
                 }
             }
         }

@@ -1,7 +1,7 @@
 package io.argosy.raft.node;
 
 import static io.argosy.raft.storage.TestStores.appendAndSync;
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,12 +46,12 @@ class MissingLogFetcherTest {
     private final FaultyDisk disk = new FaultyDisk(random);
     private final FaultyDisk peerDisk = new FaultyDisk(random);
     private final Queue<IoAction> responses = new ArrayDeque<>();
-    private final List<Long> unrepairable = new ArrayList<>();
+    private final List<Long> unrepairableIndexes = new ArrayList<>();
     private long nowNanos = 1;
-    private long neededFromIndex = 1;
-    private long droppableIndex;
+    private long firstNeededIndex = 1;
+    private long trimmableIndex;
     private long commitIndex = LAST_INDEX;
-    private long committedByPeers = LAST_INDEX;
+    private long peerCommitIndex = LAST_INDEX;
     /** Peers that do not answer. */
     private final Set<ReplicaId> downPeers = new HashSet<>();
 
@@ -71,7 +71,7 @@ class MissingLogFetcherTest {
     /** As {@link #populatedStore(FaultyDisk)}, but from the index on the entries are of another leader. */
     private DiskReplicaStore populatedStore(FaultyDisk where, long otherFrom) throws IOException {
         DiskReplicaStore store = open(where);
-        joinAlone(store, new UUID(7, 7));
+        joinSingleMemberGroup(store, new UUID(7, 7));
         for (long index = store.log().lastIndex() + 1; index <= LAST_INDEX; index++) {
             appendAndSync(store, List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
         }
@@ -85,11 +85,11 @@ class MissingLogFetcherTest {
     }
 
     private static LogEntry entryOfAnotherLeader(long index) {
-        return withTerm(index, 9);
+        return entryWithTerm(index, 9);
     }
 
     /** Returns the first index of each segment, in order. */
-    private static List<Long> files(DiskReplicaStore store) {
+    private static List<Long> segmentStartIndexes(DiskReplicaStore store) {
         return LongStream.rangeClosed(store.log().firstIndex(), LAST_INDEX)
                 .mapToObj(store.log()::segmentStart)
                 .distinct()
@@ -99,7 +99,7 @@ class MissingLogFetcherTest {
     /** Populates a store and closes it, so that its files can be corrupted. */
     private List<Long> populateSegments(FaultyDisk where) throws IOException {
         try (DiskReplicaStore store = populatedStore(where)) {
-            return files(store);
+            return segmentStartIndexes(store);
         }
     }
 
@@ -118,8 +118,8 @@ class MissingLogFetcherTest {
 
     private MissingLogFetcher newFetcher(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) {
         Map<ReplicaId, PeerLogServer> sources = Map.of(
-                FIRST_PEER, new PeerLogServer(first.log(), () -> committedByPeers, () -> {}),
-                SECOND_PEER, new PeerLogServer(second.log(), () -> committedByPeers, () -> {}));
+                FIRST_PEER, new PeerLogServer(first.log(), () -> peerCommitIndex, () -> {}),
+                SECOND_PEER, new PeerLogServer(second.log(), () -> peerCommitIndex, () -> {}));
         return new MissingLogFetcher(
                 store,
                 new BulkFetchClient() {
@@ -154,12 +154,12 @@ class MissingLogFetcherTest {
 
         @Override
         public long firstNeededIndex() {
-            return neededFromIndex;
+            return firstNeededIndex;
         }
 
         @Override
         public long trimmableIndex() {
-            return droppableIndex;
+            return trimmableIndex;
         }
 
         @Override
@@ -172,7 +172,7 @@ class MissingLogFetcherTest {
 
         @Override
         public void onUnrepairable(IndexRange entries) {
-            unrepairable.add(entries.from());
+            unrepairableIndexes.add(entries.from());
         }
 
         @Override
@@ -215,14 +215,14 @@ class MissingLogFetcherTest {
     void repairBlockedByAFullDiskStartsOnceThereIsSpace() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
-            corrupt(files(store).get(2));
+            corrupt(segmentStartIndexes(store).get(2));
             store.log().verify();
             MissingLogFetcher fetch = newFetcher(store, peer);
             fetch.scheduleCheck(nowNanos);
             disk.limitFreeSpace(0);
             assertThatThrownBy(() -> run(fetch, 1)).isInstanceOf(DiskFullException.class);
             fetch.abort();
-            disk.quota(Long.MAX_VALUE);
+            disk.setQuota(Long.MAX_VALUE);
 
             run(fetch, 10);
 
@@ -234,14 +234,14 @@ class MissingLogFetcherTest {
      * A file is damaged whose entries are not known to be committed, except up to the given indexes. The first peer has
      * other entries there, the second the same ones: only the same ones may be taken.
      */
-    private void assertThatOnlyTheSameEntryIsTaken(long committedHere, long committedThere) throws IOException {
+    private void assertRepairRequiresMatchingTerm(long committedHere, long committedThere) throws IOException {
         try (DiskReplicaStore store = populatedStore(disk)) {
-            List<Long> files = files(store);
+            List<Long> files = segmentStartIndexes(store);
             long lost = files.get(files.size() - 2);
             try (DiskReplicaStore another = populatedStore(new FaultyDisk(random), lost);
                     DiskReplicaStore same = populatedStore(peerDisk)) {
                 commitIndex = Math.max(committedHere, lost - 1);
-                committedByPeers = Math.max(committedThere, lost - 1);
+                peerCommitIndex = Math.max(committedThere, lost - 1);
                 corrupt(lost);
                 store.log().verify();
                 assertThat(store.log().corruptRanges()).isNotEmpty();
@@ -260,31 +260,31 @@ class MissingLogFetcherTest {
 
     @Test
     void uncommittedEntryIsAcceptedOnlyIfItHasTheLocalEntrysTerm() throws IOException {
-        assertThatOnlyTheSameEntryIsTaken(0, 0);
+        assertRepairRequiresMatchingTerm(0, 0);
     }
 
     @Test
     void entryNotCommittedAtThePeerMustMatchTheLocalTerm() throws IOException {
-        assertThatOnlyTheSameEntryIsTaken(LAST_INDEX, 0);
+        assertRepairRequiresMatchingTerm(LAST_INDEX, 0);
     }
 
     @Test
     void entryNotCommittedLocallyMustMatchTheLocalTerm() throws IOException {
-        assertThatOnlyTheSameEntryIsTaken(0, LAST_INDEX);
+        assertRepairRequiresMatchingTerm(0, LAST_INDEX);
     }
 
     /**
      * The second file is damaged, and the peers have trimmed it. It is left out only once all of them have said so and
      * the state covers it.
      */
-    private void assertThatNothingIsLeftOut(ReplicaId... silent) throws IOException {
+    private void assertCorruptSegmentNotSkippedEarly(ReplicaId... silent) throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
-            long lost = files(store).get(1);
-            peer.log().trim(files(store).get(3) - 1);
+            long lost = segmentStartIndexes(store).get(1);
+            peer.log().trim(segmentStartIndexes(store).get(3) - 1);
             corrupt(lost);
             store.log().verify();
-            neededFromIndex = LAST_INDEX;
+            firstNeededIndex = LAST_INDEX;
             downPeers.addAll(List.of(silent));
             MissingLogFetcher fetch = newFetcher(store, peer);
             fetch.scheduleCheck(nowNanos);
@@ -293,10 +293,10 @@ class MissingLogFetcherTest {
 
             assertThat(store.log().firstIndex()).isEqualTo(1);
             assertThat(store.log().corruptRanges()).isNotEmpty();
-            assertThat(unrepairable).contains(lost);
+            assertThat(unrepairableIndexes).contains(lost);
 
             downPeers.clear();
-            droppableIndex = LAST_INDEX;
+            trimmableIndex = LAST_INDEX;
             run(fetch, 10);
 
             assertThat(store.log().corruptRanges()).isEmpty();
@@ -306,20 +306,20 @@ class MissingLogFetcherTest {
 
     @Test
     void entriesThatAPeerMayStillHaveAreNotSkipped() throws IOException {
-        droppableIndex = LAST_INDEX;
-        assertThatNothingIsLeftOut(SECOND_PEER);
+        trimmableIndex = LAST_INDEX;
+        assertCorruptSegmentNotSkippedEarly(SECOND_PEER);
     }
 
     @Test
     void entriesNotDurablyAppliedAreNotSkipped() throws IOException {
-        assertThatNothingIsLeftOut();
+        assertCorruptSegmentNotSkippedEarly();
     }
 
     @Test
     void entriesThatNoPeerHasDoNotBlockTheRepairOfTheRest() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
-            List<Long> files = files(store);
+            List<Long> files = segmentStartIndexes(store);
             corrupt(files.get(1));
             corrupt(files.get(3));
             store.log().verify();
@@ -334,7 +334,7 @@ class MissingLogFetcherTest {
     }
 
     /** Corrupts the segment's first entry in both stores. */
-    private void loseOnBothReplicas(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
+    private void loseSegmentOnBothReplicas(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
             throws IOException {
         corrupt(disk, firstIndexOfFile);
         store.log().verify();
@@ -347,9 +347,9 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore second = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = populatedStore(disk)) {
-            List<Long> files = files(store);
+            List<Long> files = segmentStartIndexes(store);
             store.log().trim(files.get(2) - 1);
-            loseOnBothReplicas(store, peer, files.get(4));
+            loseSegmentOnBothReplicas(store, peer, files.get(4));
             second.log().trim(files.get(5) - 1);
 
             repair(store, peer, second);
@@ -364,11 +364,11 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore second = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = populatedStore(disk)) {
-            List<Long> files = files(store);
-            loseOnBothReplicas(store, peer, files.get(1));
+            List<Long> files = segmentStartIndexes(store);
+            loseSegmentOnBothReplicas(store, peer, files.get(1));
             second.log().trim(files.get(3) - 1);
-            droppableIndex = LAST_INDEX;
-            neededFromIndex = files.get(3);
+            trimmableIndex = LAST_INDEX;
+            firstNeededIndex = files.get(3);
 
             repair(store, peer, second);
 
@@ -381,8 +381,8 @@ class MissingLogFetcherTest {
     void lostFirstSegmentIsSkippedIfAllPeersTrimmedIt() throws IOException {
         List<Long> files = populateSegments(disk);
         corruptHeaders(files.get(0));
-        droppableIndex = LAST_INDEX;
-        neededFromIndex = files.get(1);
+        trimmableIndex = LAST_INDEX;
+        firstNeededIndex = files.get(1);
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = open(disk)) {
             peer.log().trim(files.get(3) - 1);
@@ -402,8 +402,8 @@ class MissingLogFetcherTest {
     void neededPartOfALostFirstFileIsRewrittenWhileTheRestIsSkipped() throws IOException {
         List<Long> files = populateSegments(disk);
         corruptHeaders(files.get(0));
-        droppableIndex = LAST_INDEX;
-        neededFromIndex = 4;
+        trimmableIndex = LAST_INDEX;
+        firstNeededIndex = 4;
         assertThat(files.get(1)).isEqualTo(5);
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore second = populatedStore(new FaultyDisk(random));
@@ -425,7 +425,7 @@ class MissingLogFetcherTest {
     void responseToARequestFromBeforeASnapshotIsIgnored() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
-            List<Long> files = files(store);
+            List<Long> files = segmentStartIndexes(store);
             corrupt(files.get(2));
             store.log().verify();
             MissingLogFetcher fetch = newFetcher(store, peer);
@@ -448,12 +448,12 @@ class MissingLogFetcherTest {
         List<Long> files;
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = populatedStore(disk)) {
-            files = files(peer);
+            files = segmentStartIndexes(peer);
             store.log().trim(files.get(3) - 1);
         }
         corruptHeaders(files.get(3));
         corruptHeaders(peerDisk, files.get(2));
-        neededFromIndex = files.get(3);
+        firstNeededIndex = files.get(3);
         try (DiskReplicaStore corrupted = open(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = open(disk)) {
@@ -491,15 +491,15 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             long only;
             try (DiskReplicaStore store = populatedStore(disk)) {
-                only = files(store).get(files(store).size() - 1);
+                only = segmentStartIndexes(store).get(segmentStartIndexes(store).size() - 1);
                 store.log().trim(only - 1);
                 assertThat(store.log().firstIndex()).isEqualTo(only);
-                appendAndSync(peer, List.of(withTerm(LAST_INDEX + 1, 9)));
-                appendAndSync(store, List.of(withTerm(LAST_INDEX + 1, 9)));
+                appendAndSync(peer, List.of(entryWithTerm(LAST_INDEX + 1, 9)));
+                appendAndSync(store, List.of(entryWithTerm(LAST_INDEX + 1, 9)));
             }
             corruptHeaders(only);
-            neededFromIndex = only;
-            commitIndex = committedByPeers = LAST_INDEX + 1;
+            firstNeededIndex = only;
+            commitIndex = peerCommitIndex = LAST_INDEX + 1;
             try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
                 assertThat(store.log().corruptRanges()).isEmpty();
@@ -508,7 +508,7 @@ class MissingLogFetcherTest {
             try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(only - 1, termOf(only - 1)));
-                neededFromIndex = 1;
+                firstNeededIndex = 1;
                 repair(store, peer);
                 assertThat(store.log().firstIndex()).isEqualTo(1);
             }
@@ -520,10 +520,10 @@ class MissingLogFetcherTest {
     void lostLogTailIsRepairedRegardlessOfItsTerms() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             for (long index = LAST_INDEX + 1; index <= LAST_INDEX + 3; index++) {
-                peer.log().append(List.of(withTerm(index, 9)));
+                peer.log().append(List.of(entryWithTerm(index, 9)));
             }
             peer.log().sync();
-            commitIndex = committedByPeers = LAST_INDEX + 3;
+            commitIndex = peerCommitIndex = LAST_INDEX + 3;
             try (DiskReplicaStore store = populatedStore(disk)) {
                 store.restoredState(LAST_INDEX + 3);
 
@@ -531,7 +531,7 @@ class MissingLogFetcherTest {
 
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
-                appendAndSync(store, List.of(withTerm(LAST_INDEX + 4, 9)));
+                appendAndSync(store, List.of(entryWithTerm(LAST_INDEX + 4, 9)));
             }
             try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
@@ -567,7 +567,7 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(files.get(1) + 1);
             for (long index = files.get(1) + 1; index <= LAST_INDEX; index++) {
-                store.log().append(List.of(withTerm(index, 9)));
+                store.log().append(List.of(entryWithTerm(index, 9)));
             }
             store.log().sync();
         }
@@ -606,10 +606,10 @@ class MissingLogFetcherTest {
 
     /** The term of the entry before the log is lost with its only file; the leader that truncates tells it. */
     @Test
-    void fullyLostLogContinuesAfterATermKnownToTheLeader() throws IOException {
+    void fullyLostLogTakesItsPrevLogTermFromTheLeader() throws IOException {
         long only;
         try (DiskReplicaStore store = populatedStore(disk)) {
-            only = files(store).get(files(store).size() - 1);
+            only = segmentStartIndexes(store).get(segmentStartIndexes(store).size() - 1);
             store.log().trim(only - 1);
         }
         corruptHeaders(only);
@@ -626,11 +626,11 @@ class MissingLogFetcherTest {
 
     /** A log must know its preceding term, and only the lost entries could confirm the term in the header. */
     @Test
-    void segmentDoesNotBecomeFirstWhileItsPrecedingTermIsLost() throws IOException {
+    void segmentDoesNotBecomeTheLogStartWhileItsPrevLogTermIsLost() throws IOException {
         try (DiskReplicaStore store = populatedStore(disk)) {
             long lastFile = store.log().segmentStart(LAST_INDEX);
             store.restoredState(LAST_INDEX + 3);
-            appendAndSync(store, List.of(withTerm(LAST_INDEX + 4, 9)));
+            appendAndSync(store, List.of(entryWithTerm(LAST_INDEX + 4, 9)));
 
             store.log().trim(LAST_INDEX + 3);
 
@@ -639,7 +639,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void segmentWithAKnownPrecedingTermCanBecomeFirst() throws IOException {
+    void segmentWithAKnownPrevLogTermCanBecomeTheLogStart() throws IOException {
         List<Long> files = populateSegments(disk);
         corruptHeaders(files.get(2));
         try (DiskReplicaStore store = open(disk)) {
@@ -654,7 +654,7 @@ class MissingLogFetcherTest {
         return 1 + index / 50;
     }
 
-    private static LogEntry withTerm(long index, long term) {
+    private static LogEntry entryWithTerm(long index, long term) {
         return LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]));
     }
 

@@ -74,7 +74,7 @@ class OperationsTest {
 
             replicas.awaitCommands(commands::equals);
             assertThat(membership(replicas).voters()).hasSize(4);
-            assertThat(membership(replicas).voter(id(4)).orElseThrow().services())
+            assertThat(membership(replicas).voter(id(4)).orElseThrow().applicationMetadata())
                     .isEqualTo("client=x");
             await().until(() -> !replicas.node(4).status().nonMember());
         }
@@ -189,13 +189,13 @@ class OperationsTest {
                 .bootstrapped()) {
             replicas.commit("first");
             int leader = replicas.leader();
-            replicas.commitFiller("", 100);
+            replicas.commitPaddedCommands("", 100);
             int backfilling = replicas.follower();
             int other = 6 - leader - backfilling;
-            replicas.machine(leader).retainFrom(1);
-            replicas.machine(other).retainFrom(1);
+            replicas.stateMachine(leader).retainFrom(1);
+            replicas.stateMachine(other).retainFrom(1);
             await().until(() -> replicas.node(backfilling).status().appliedIndex() > 100);
-            replicas.machine(backfilling).makeDurable();
+            replicas.stateMachine(backfilling).makeDurable();
             replicas.node(backfilling).trim(60);
             awaitBackfilling(replicas, leader, backfilling, true);
 
@@ -203,7 +203,7 @@ class OperationsTest {
             assertThat(rejection(replicas, o -> o.transferLeadership(Optional.of(id(backfilling)))))
                     .isEqualTo(Reason.HOLLOW);
 
-            replicas.machine(backfilling).retainFrom(1);
+            replicas.stateMachine(backfilling).retainFrom(1);
             replicas.stop(backfilling);
             replicas.start(backfilling);
             awaitBackfilling(replicas, leader, backfilling, false);

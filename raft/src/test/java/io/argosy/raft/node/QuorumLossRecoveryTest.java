@@ -42,7 +42,7 @@ class QuorumLossRecoveryTest {
         return IntStream.of(numbers).mapToObj(ReplicaId::new).collect(Collectors.toSet());
     }
 
-    private static String rejection(PlanResult judged) {
+    private static String rejectionReasonOf(PlanResult judged) {
         assertThat(judged).isInstanceOf(PlanResult.Rejected.class);
         return ((PlanResult.Rejected) judged).reason();
     }
@@ -66,7 +66,7 @@ class QuorumLossRecoveryTest {
 
             await().until(() -> last.status().isLeader());
             assertThat(Replicas.propose(last, "new").join()).isInstanceOf(ProposeResult.Committed.class);
-            assertThat(replicas.machine(2).commands()).containsExactly("kept", "new");
+            assertThat(replicas.stateMachine(2).commands()).containsExactly("kept", "new");
 
             // The other two are a majority of the old membership, and their log diverges from the recovered one.
             replicas.start(1);
@@ -75,7 +75,7 @@ class QuorumLossRecoveryTest {
                     || replicas.node(3).status().isLeader());
             assertThat(last.status().isLeader()).isTrue();
             assertThat(Replicas.propose(last, "newer").join()).isInstanceOf(ProposeResult.Committed.class);
-            assertThat(replicas.machine(1).commands()).doesNotContain("new", "newer");
+            assertThat(replicas.stateMachine(1).commands()).doesNotContain("new", "newer");
         }
     }
 
@@ -112,27 +112,30 @@ class QuorumLossRecoveryTest {
                             .addLearner(Replicas.id(6), replicas.addressOf(6), "")
                             .join())
                     .isInstanceOf(io.argosy.raft.RaftAdminResult.Done.class));
-            await().until(() -> replicas.machine(6).commands().equals(List.of("a", "b", "c")));
+            await().until(() -> replicas.stateMachine(6).commands().equals(List.of("a", "b", "c")));
         }
     }
 
     @Test
-    void uncertainRecoveryIsRejected() throws Exception {
+    void recoveryIsRejectedIfASafetyPreconditionFails() throws Exception {
         try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             replicas.commit("a");
             assertThatThrownBy(() -> open(replicas, 1)).isInstanceOf(Disk.StoreLockedException.class);
             replicas.stopAll();
 
             try (QuorumLossRecovery loss = open(replicas, 1)) {
-                assertThat(rejection(loss.plan(ids(2), Optional.empty())))
+                assertThat(rejectionReasonOf(loss.plan(ids(2), Optional.empty())))
                         .contains("replica 3 of the group is neither");
-                assertThat(rejection(loss.plan(ids(1, 2, 3), Optional.empty()))).contains("its directory was given");
-                assertThat(rejection(loss.plan(ids(2, 3, 4), Optional.empty()))).contains("not a member");
-                assertThat(rejection(loss.plan(ids(2, 3), Optional.of(Replicas.id(2)))))
+                assertThat(rejectionReasonOf(loss.plan(ids(1, 2, 3), Optional.empty())))
+                        .contains("its directory was given");
+                assertThat(rejectionReasonOf(loss.plan(ids(2, 3, 4), Optional.empty())))
+                        .contains("not a member");
+                assertThat(rejectionReasonOf(loss.plan(ids(2, 3), Optional.of(Replicas.id(2)))))
                         .contains("no directory of replica 2");
             }
             try (QuorumLossRecovery loss = open(replicas, 1, 3)) {
-                assertThat(rejection(loss.plan(ids(2), Optional.empty()))).contains("a majority: start them");
+                assertThat(rejectionReasonOf(loss.plan(ids(2), Optional.empty())))
+                        .contains("a majority: start them");
             }
             assertThatThrownBy(() -> QuorumLossRecovery.open(
                             new FileSystemDisk(), List.of(directory.resolve("nowhere")), STORAGE, data -> 0))

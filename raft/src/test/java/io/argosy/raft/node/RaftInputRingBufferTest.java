@@ -30,11 +30,11 @@ class RaftInputRingBufferTest {
                 new RaftMessage.SnapshotOffer(7, 2, 1),
                 new RaftMessage.LeaderResigned(7));
 
-        messages.forEach(message -> ring.input(messageFrom(2, message), 0));
+        messages.forEach(message -> ring.recordInput(messageFrom(2, message), 0));
 
         assertThat(messages.stream().<Class<?>>map(Object::getClass))
                 .containsExactlyInAnyOrder(RaftMessage.class.getPermittedSubclasses());
-        assertThat(ring.lines(1_500_000).lines().toList())
+        assertThat(ring.formatRecordedInputs(1_500_000).lines().toList())
                 .hasSameSizeAs(messages)
                 .allMatch(line -> line.startsWith("-1.500 ms ") && line.contains(" from=2 term=7"))
                 .anyMatch(line -> line.endsWith("readRound=4 session=3 windowEnd=1024 windowHash=-1"));
@@ -42,14 +42,14 @@ class RaftInputRingBufferTest {
 
     @Test
     void nonMessageInputsAreRecordedByName() {
-        ring.input(new RaftLoopEvent.Trimmed(), 0);
-        ring.input(new RaftLoopEvent.Close(), 0);
-        ring.input(new RaftLoopEvent.ReadIndexRequested(new CompletableFuture<>()), 0);
-        ring.input(new RaftLoopEvent.PeerStateChanged(new ReplicaId(3), RaftLoopEvent.PeerEvent.LOST, 0), 0);
+        ring.recordInput(new RaftLoopEvent.Trimmed(), 0);
+        ring.recordInput(new RaftLoopEvent.Close(), 0);
+        ring.recordInput(new RaftLoopEvent.ReadIndexRequested(new CompletableFuture<>()), 0);
+        ring.recordInput(new RaftLoopEvent.PeerStateChanged(new ReplicaId(3), RaftLoopEvent.PeerEvent.LOST, 0), 0);
         ring.recordPersisted(8, 0);
         ring.recordApplied(9, 0);
 
-        assertThat(ring.lines(0).lines())
+        assertThat(ring.formatRecordedInputs(0).lines())
                 .containsExactly(
                         "0.000 ms OTHER Trimmed",
                         "0.000 ms OTHER Close",
@@ -65,7 +65,7 @@ class RaftInputRingBufferTest {
             ring.recordApplied(i, 0);
         }
 
-        Stream<String> lines = ring.lines(0).lines();
+        Stream<String> lines = ring.formatRecordedInputs(0).lines();
 
         assertThat(ring.count()).isEqualTo(RaftInputRingBuffer.CAPACITY + 5);
         assertThat(lines)

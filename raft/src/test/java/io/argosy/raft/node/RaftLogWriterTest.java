@@ -44,11 +44,11 @@ class RaftLogWriterTest {
         return TestStores.open(disk, DIRECTORY, CONFIG.storage(), random);
     }
 
-    private static PersistRequest write(long index) {
-        return write(index, 700);
+    private static PersistRequest persistRequest(long index) {
+        return persistRequest(index, 700);
     }
 
-    private static PersistRequest write(long index, int payloadBytes) {
+    private static PersistRequest persistRequest(long index, int payloadBytes) {
         LogEntry entry = LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[payloadBytes]));
         return new PersistRequest(index, 1, Optional.empty(), OptionalLong.empty(), 0, List.of(entry), List.of());
     }
@@ -87,7 +87,7 @@ class RaftLogWriterTest {
     private static RaftLogWriter writerThatDidNotSync(FaultyDisk disk, DiskReplicaStore store) throws IOException {
         RaftLogWriter writer = writer(disk, store);
         writer.setAsyncFlush(true);
-        writer.persist(write(1));
+        writer.persist(persistRequest(1));
         writer.step();
         return writer;
     }
@@ -101,7 +101,7 @@ class RaftLogWriterTest {
             assertThat(writer.persistedSequence()).isEqualTo(1);
 
             writer.setAsyncFlush(false);
-            writer.persist(write(2));
+            writer.persist(persistRequest(2));
             writer.step();
             assertThat(writer.persistedSequence()).isEqualTo(2);
 
@@ -117,7 +117,7 @@ class RaftLogWriterTest {
         SplittableRandom random = new SplittableRandom(1);
         DiskReplicaStore store = TestStores.open(disk, DIRECTORY, storage, random);
         for (int i = 1; i <= 40; i++) {
-            appendAndSync(store, write(i).entries());
+            appendAndSync(store, persistRequest(i).entries());
         }
         store.log().trim(30);
         return store;
@@ -132,7 +132,7 @@ class RaftLogWriterTest {
 
         RaftLogWriter writer = writer(config(limited), disk, store);
 
-        assertThat(writer.rejection(16 << 10)).isPresent();
+        assertThat(writer.proposalRejectionReason(16 << 10)).isPresent();
         assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.endsWith(".spare"));
         store.close();
     }
@@ -145,7 +145,7 @@ class RaftLogWriterTest {
         assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.endsWith(".spare"));
 
         disk.limitFreeSpace(0);
-        writer.persist(write(41));
+        writer.persist(persistRequest(41));
         writer.step();
 
         assertThat(writer.persistedSequence()).isEqualTo(41);
@@ -164,7 +164,7 @@ class RaftLogWriterTest {
                 FaultyDisk disk = new FaultyDisk(random);
                 RaftLogWriter writer = writer(disk, open(disk, random));
                 Optional<HardState> hardState = Optional.of(new HardState(1, Optional.empty()));
-                List<LogEntry> entries = write(1).entries();
+                List<LogEntry> entries = persistRequest(1).entries();
                 writer.persist(new PersistRequest(1, 1, hardState, OptionalLong.empty(), 0, entries, List.of()));
                 disk.losePowerAt(cut);
                 try {
@@ -204,7 +204,7 @@ class RaftLogWriterTest {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);
             RaftLogWriter writer = writerThatDidNotSync(disk, open(disk, random));
-            writer.persist(write(2));
+            writer.persist(persistRequest(2));
             writer.step();
 
             writer.trim(1);
@@ -226,7 +226,7 @@ class RaftLogWriterTest {
             writer.setAsyncFlush(true);
 
             for (int index = 1; index <= 4; index++) {
-                writer.persist(write(index, 1 << 20));
+                writer.persist(persistRequest(index, 1 << 20));
                 writer.step();
             }
             assertThat(writer.persistedSequence()).isEqualTo(4);

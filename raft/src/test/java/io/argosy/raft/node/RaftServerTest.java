@@ -85,7 +85,7 @@ class RaftServerTest {
         try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             replicas.commit("alone");
 
-            assertThat(replicas.machine(1).commands()).containsExactly("alone");
+            assertThat(replicas.stateMachine(1).commands()).containsExactly("alone");
         }
     }
 
@@ -284,7 +284,7 @@ class RaftServerTest {
     }
 
     @Test
-    void interruptedBootstrapIsFinishedByAnySeed() throws IOException {
+    void interruptedBootstrapIsFinishedByAnySeedReplica() throws IOException {
         UUID group;
         try (Replicas replicas = threeReplicas().startAll()) {
             network.allowJoins(Replicas.id(3), false);
@@ -347,9 +347,9 @@ class RaftServerTest {
     void failedFsyncStopsTheReplicaAndNothingIsAcknowledgedAfterIt() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         try (Replicas replicas =
-                Replicas.inMemory(directory, 1, network).disk(1, disk).bootstrapped()) {
+                Replicas.inMemory(directory, 1, network).withDisk(1, disk).bootstrapped()) {
             replicas.commit("good");
-            disk.hook(operation -> {
+            disk.setOperationHook(operation -> {
                 if (operation == FaultyDisk.Operation.FORCE) {
                     disk.failAt(1);
                 }
@@ -431,16 +431,16 @@ class RaftServerTest {
     @Tag("R35")
     void fullDiskRejectsProposalsAsBusyUntilSpaceIsFreed() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        disk.quota(24 << 20);
+        disk.setQuota(24 << 20);
         try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 40))
-                .disk(1, disk)
-                .defaultTiming()
+                .withDisk(1, disk)
+                .withDefaultTiming()
                 .bootstrapped()) {
             RaftServer node = replicas.node(1);
             assertThat(proposeUntilRejected(node)).isInstanceOf(ProposeResult.Busy.class);
 
-            disk.quota(64 << 20);
+            disk.setQuota(64 << 20);
 
             await().until(() ->
                     Replicas.propose(node, ByteBuffer.allocate(100_000)).join() instanceof ProposeResult.Committed);
@@ -452,15 +452,15 @@ class RaftServerTest {
     void fullStateMachineDiskRejectsProposalsAsBusyUntilSpaceIsFreed() throws IOException {
         try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             replicas.commit("first");
-            replicas.machine(1).full(true);
+            replicas.stateMachine(1).setDiskFull(true);
 
             assertDiskFull(Replicas.propose(replicas.node(1), "rejected").join());
             assertThat(replicas.node(1).status().diskFull()).isTrue();
             assertThat(replicas.node(1).status().isLeader()).isTrue();
 
-            replicas.machine(1).full(false);
+            replicas.stateMachine(1).setDiskFull(false);
             replicas.commit("second");
-            assertThat(replicas.machine(1).commands()).containsExactly("first", "second");
+            assertThat(replicas.stateMachine(1).commands()).containsExactly("first", "second");
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -520,7 +520,7 @@ class RaftServerTest {
             RaftServer node = replicas.node(1);
             CompletableFuture<ProposeResult> undecided;
             // Applying takes this lock as well.
-            synchronized (replicas.machine(1)) {
+            synchronized (replicas.stateMachine(1)) {
                 undecided = Replicas.propose(node, "hangs");
                 await().until(() -> node.status().commitIndex() > node.status().appliedIndex());
 
@@ -566,7 +566,7 @@ class RaftServerTest {
             node.trim(40);
             assertThat(node.log().read(1, 1).join()).hasSize(1);
 
-            replicas.machine(1).makeDurable();
+            replicas.stateMachine(1).makeDurable();
             await().until(() -> {
                 node.trim(40);
                 return node.log().firstIndex() > 1;

@@ -45,7 +45,7 @@ class RepairTest {
 
     private void write(int count) {
         replicas.commit("first");
-        replicas.commitFiller("", count);
+        replicas.commitPaddedCommands("", count);
     }
 
     private List<Path> segments(int number) throws IOException {
@@ -65,7 +65,7 @@ class RepairTest {
     }
 
     private static boolean isAsync(RaftNode node) {
-        return node.status().membership().orElseThrow().isAsync();
+        return node.status().membership().orElseThrow().usesAsyncFlush();
     }
 
     private static void awaitRepaired(RaftNode node, RaftNode like) {
@@ -238,28 +238,28 @@ class RepairTest {
         await().until(() ->
                 node.status().appliedIndex() >= all && node.status().catchup().isEmpty());
         assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(all);
-        replicas.machine(follower).makeDurable();
+        replicas.stateMachine(follower).makeDurable();
         node.trim(60);
         await().until(() -> node.status().corruptRanges().isEmpty());
         replicas.commit("last");
         replicas.awaitCommands(commands -> commands.contains("last"));
-        assertThat(replicas.machine(follower).commands())
-                .isEqualTo(replicas.machine(replicas.leader()).commands());
+        assertThat(replicas.stateMachine(follower).commands())
+                .isEqualTo(replicas.stateMachine(replicas.leader()).commands());
         assertThat(replicas.exitCodes).isEmpty();
     }
 
     /** The state has already applied the first of two damaged entries of a file. */
     @Test
-    void stateMachineBlockedByAnotherCorruptEntryGetsASnapshot() throws Exception {
+    void snapshotIsFetchedIfOnlyTheFirstOfTwoCorruptEntriesWasApplied() throws Exception {
         int follower = replicas.follower();
         writeUntilApplied(10, follower);
-        replicas.machine(follower).makeDurable();
+        replicas.stateMachine(follower).makeDurable();
         long all = writeUntilApplied(150, follower);
 
         RaftServer node = restartCorrupted(follower, 12_000, 50_000);
 
         await().until(() -> node.status().appliedIndex() >= all);
-        replicas.machine(follower).makeDurable();
+        replicas.stateMachine(follower).makeDurable();
         await().until(() -> node.status().corruptRanges().isEmpty());
         assertThat(replicas.exitCodes).isEmpty();
     }
@@ -269,8 +269,8 @@ class RepairTest {
     void corruptEntryIsSkippedIfAllPeersTrimmedIt() throws Exception {
         int follower = replicas.follower();
         long all = writeUntilApplied(150, follower);
-        replicas.machine(follower).makeDurable();
-        replicas.machine(follower).retainFrom(20);
+        replicas.stateMachine(follower).makeDurable();
+        replicas.stateMachine(follower).retainFrom(20);
 
         RaftServer node = restartCorrupted(follower, 12_000);
 
@@ -287,7 +287,7 @@ class RepairTest {
         for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
             await().until(() -> node.status().appliedIndex() >= index + 60);
-            replicas.machine(number).makeDurable();
+            replicas.stateMachine(number).makeDurable();
             node.trim(index);
             await().until(() -> node.status().firstIndex() > 1);
         }
@@ -300,14 +300,14 @@ class RepairTest {
         write(150);
         trimTo(60);
         RaftServer leader = replicas.leaderNode();
-        replicas.machine(behind).retainFrom(leader.status().firstIndex());
+        replicas.stateMachine(behind).retainFrom(leader.status().firstIndex());
 
         RaftServer node = replicas.start(behind);
 
         awaitRepaired(node, leader);
         assertThat(node.status().firstIndex()).isEqualTo(leader.status().firstIndex());
         assertThat(node.status().backfilling()).isFalse();
-        replicas.machine(behind).makeDurable();
+        replicas.stateMachine(behind).makeDurable();
         assertIntactAfterRestart(behind);
         assertThat(replicas.exitCodes).isEmpty();
     }
@@ -359,8 +359,8 @@ class RepairTest {
         replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
         RaftServer node = replicas.start(follower);
         await().until(() -> node.status().appliedIndex() >= all);
-        replicas.machine(follower).retainFrom(61);
-        replicas.machine(follower).makeDurable();
+        replicas.stateMachine(follower).retainFrom(61);
+        replicas.stateMachine(follower).makeDurable();
         // The header of the next segment names the outdated membership, so that segment is rewritten too.
         write(60);
         await().until(() -> node.status().corruptRanges().isEmpty());

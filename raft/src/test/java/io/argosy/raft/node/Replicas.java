@@ -46,7 +46,7 @@ final class Replicas implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private static final String FILLER = "x".repeat(2000);
+    private static final String PAYLOAD_PADDING = "x".repeat(2000);
     private static final PeerCredentials CREDENTIALS = PeerCredentials.of(
             ClusterSecret.of("a secret for tests only".getBytes(StandardCharsets.UTF_8)), new SecureRandom());
 
@@ -58,9 +58,9 @@ final class Replicas implements AutoCloseable {
     private final Map<ReplicaId, Disk> disks = new TreeMap<>();
     final Map<ReplicaId, Integer> exitCodes = new ConcurrentHashMap<>();
     private final Optional<MemoryNetwork> network;
-    private Supplier<StateMachine> machineFactory = ListStateMachine::new;
+    private Supplier<StateMachine> stateMachineFactory = ListStateMachine::new;
     private final Map<ReplicaId, PeerTransport> transports = new TreeMap<>();
-    private final AtomicLong skippedNanos = new AtomicLong();
+    private final AtomicLong clockOffsetNanos = new AtomicLong();
     private RaftConfig.ElectionTiming timing;
     private RaftConfig.StorageConfig storage =
             new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30);
@@ -70,7 +70,7 @@ final class Replicas implements AutoCloseable {
     private Replicas(Path directory, int count, Optional<MemoryNetwork> network) {
         this.directory = directory;
         this.network = network;
-        this.timing = RaftConfig.ElectionTiming.relaxed(count);
+        this.timing = RaftConfig.ElectionTiming.withLongTestTimeouts(count);
         for (int i = 1; i <= count; i++) {
             addresses.put(new ReplicaId(i), FreePort.address());
         }
@@ -94,7 +94,7 @@ final class Replicas implements AutoCloseable {
     }
 
     /** For tests that wait for many election timeouts. */
-    Replicas defaultTiming() {
+    Replicas withDefaultTiming() {
         timing = RaftConfig.ElectionTiming.DEFAULT;
         return this;
     }
@@ -105,7 +105,7 @@ final class Replicas implements AutoCloseable {
     }
 
     Replicas machines(Supplier<StateMachine> make) {
-        machineFactory = make;
+        stateMachineFactory = make;
         return this;
     }
 
@@ -114,7 +114,7 @@ final class Replicas implements AutoCloseable {
         Optional.ofNullable(transports.get(id(number))).ifPresent(PeerTransport::close);
     }
 
-    Replicas disk(int replica, Disk disk) {
+    Replicas withDisk(int replica, Disk disk) {
         disks.put(id(replica), disk);
         return this;
     }
@@ -153,8 +153,9 @@ final class Replicas implements AutoCloseable {
         RaftConfig config = config(replica);
         Disk disk = disks.getOrDefault(replica, new FileSystemDisk());
         DiskReplicaStore store = DiskReplicaStore.open(disk, config.dataDir(), config.storage(), UUID::randomUUID);
-        StateMachine machine =
-                machines.get(replica) instanceof ListStateMachine before ? before.reopened() : machineFactory.get();
+        StateMachine machine = machines.get(replica) instanceof ListStateMachine before
+                ? before.reopened()
+                : stateMachineFactory.get();
         PeerTransport transport = network.map(n -> n.transport(replica))
                 .orElseGet(() -> new GrpcPeerTransport(
                         config,
@@ -166,7 +167,7 @@ final class Replicas implements AutoCloseable {
                         new MajorityWallClock(InstantSource.system(), System::nanoTime),
                         new DeferredServiceRegistry()));
         RaftEnvironment environment = TestEnvironments.of(
-                this::nanos,
+                this::nowNanos,
                 new SplittableRandom(number),
                 UUID::randomUUID,
                 Thread::new,
@@ -187,7 +188,7 @@ final class Replicas implements AutoCloseable {
 
     Replicas bootstrapped() throws IOException {
         startAll();
-        long startNanos = nanos();
+        long startNanos = nowNanos();
         // The first gRPC call may exceed the bootstrap timeout.
         await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
@@ -197,8 +198,8 @@ final class Replicas implements AutoCloseable {
         return this;
     }
 
-    private long nanos() {
-        return System.nanoTime() + skippedNanos.get();
+    private long nowNanos() {
+        return System.nanoTime() + clockOffsetNanos.get();
     }
 
     /**
@@ -207,8 +208,8 @@ final class Replicas implements AutoCloseable {
      */
     private void advanceClockTo(long endNanos) {
         long stepNanos = timing.electionMin().toNanos() / 4;
-        for (long left = endNanos - nanos(); left > 0; left = endNanos - nanos()) {
-            skippedNanos.addAndGet(Math.min(left, stepNanos));
+        for (long left = endNanos - nowNanos(); left > 0; left = endNanos - nowNanos()) {
+            clockOffsetNanos.addAndGet(Math.min(left, stepNanos));
             // Rejecting a read makes a replica run its event loop and read its clock.
             servers()
                     .forEach(node ->
@@ -220,7 +221,7 @@ final class Replicas implements AutoCloseable {
         return Objects.requireNonNull(runningServers.get(id(number)));
     }
 
-    ListStateMachine machine(int number) {
+    ListStateMachine stateMachine(int number) {
         return (ListStateMachine) Objects.requireNonNull(machines.get(id(number)));
     }
 
@@ -293,11 +294,11 @@ final class Replicas implements AutoCloseable {
      * Commits commands of at least 2,000 bytes. A log rolls only between two writes, so all replicas must apply each
      * small batch before the next one. This keeps the segments close to their configured size.
      */
-    void commitFiller(String name, int count) {
+    void commitPaddedCommands(String name, int count) {
         for (int from = 0; from < count; from += 10) {
             RaftServer leader = node(leader());
             List<String> commands = IntStream.range(from, Math.min(count, from + 10))
-                    .mapToObj(i -> name + i + FILLER)
+                    .mapToObj(i -> name + i + PAYLOAD_PADDING)
                     .toList();
             List<CompletableFuture<ProposeResult>> proposed =
                     commands.stream().map(command -> propose(leader, command)).toList();
@@ -317,7 +318,7 @@ final class Replicas implements AutoCloseable {
     void awaitCommands(Function<List<String>, Boolean> expectation) {
         await().atMost(TIMEOUT)
                 .until(() -> runningIds().stream()
-                        .allMatch(n -> expectation.apply(machine(n).commands())));
+                        .allMatch(n -> expectation.apply(stateMachine(n).commands())));
     }
 
     List<RaftServer> servers() {

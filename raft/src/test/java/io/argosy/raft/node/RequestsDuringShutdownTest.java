@@ -29,12 +29,13 @@ class RequestsDuringShutdownTest {
 
     /** R58: even a callback that reports the shutdown may wait for a thread that calls the replica. */
     @Test
-    void failingLateRequestsDoesNotBlockOtherCallers() throws IOException {
+    void callbackOfARequestRejectedDuringShutdownDoesNotBlockOtherCallers() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         ReplicaEventLoop replica = new ReplicaEventLoop(
                 CONFIG,
                 disk,
-                DiskReplicaStore.openWithoutThread(disk, CONFIG.dataDir(), CONFIG.storage(), UUID::randomUUID),
+                DiskReplicaStore.openWithoutMaintenanceThread(
+                        disk, CONFIG.dataDir(), CONFIG.storage(), UUID::randomUUID),
                 new ListStateMachine(),
                 new MemoryNetwork().transport(SELF),
                 TestEnvironments.of(
@@ -49,7 +50,7 @@ class RequestsDuringShutdownTest {
                     () -> replica.readIndex().isCompletedExceptionally(), Background.THREADS);
             return other.completeOnTimeout(false, 60, TimeUnit.SECONDS).join();
         });
-        assertThat(replica.step()).isEqualTo(SteppedWorker.ENDED);
+        assertThat(replica.step()).isEqualTo(SteppedWorker.WORKER_STOPPED);
 
         assertThat(othersWereHeard).isCompletedWithValue(true);
     }

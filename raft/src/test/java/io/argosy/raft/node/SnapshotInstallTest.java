@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotInstallTest {
 
     private static final int SEGMENT_BYTES = 64 << 10;
-    private static final String FILLER = "x".repeat(SEGMENT_BYTES / 4);
+    private static final String PAYLOAD_PADDING = "x".repeat(SEGMENT_BYTES / 4);
     private static final int UNCOMMITTED_ENTRIES = 12;
     private static final int STEPS_MAX = 100_000;
     private static final InetSocketAddress ADDRESS = InetSocketAddress.createUnresolved("localhost", 1);
@@ -92,7 +92,8 @@ class SnapshotInstallTest {
         committedIndex = deposedLeader.appliedIndex();
         network.isolate(deposedLeader.id);
         for (int i = 1; i <= UNCOMMITTED_ENTRIES; i++) {
-            assertThat(propose(deposedLeader, "never committed " + FILLER)).isNotDone();
+            assertThat(propose(deposedLeader, "never committed " + PAYLOAD_PADDING))
+                    .isNotDone();
             long index = committedIndex + i;
             stepUntil("the entry is written", () -> deposedLeader.store.log().lastIndex() == index);
         }
@@ -100,7 +101,7 @@ class SnapshotInstallTest {
         leader = electAmong(
                 nodes.stream().filter(node -> !node.id.equals(deposedLeader.id)).toList());
         for (int i = 0; i < 2 * UNCOMMITTED_ENTRIES; i++) {
-            commit(leader, "committed " + FILLER);
+            commit(leader, "committed " + PAYLOAD_PADDING);
         }
         snapshotIndex = leader.appliedIndex();
         leader.machine.makeDurable();
@@ -179,7 +180,7 @@ class SnapshotInstallTest {
                 RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER);
         RaftConfig config = TestEnvironments.config(id, peers, directory.resolve("replica-" + id.value()), storage);
         Disk disk = new FileSystemDisk();
-        DiskReplicaStore store = DiskReplicaStore.openWithoutThread(
+        DiskReplicaStore store = DiskReplicaStore.openWithoutMaintenanceThread(
                 disk, config.dataDir(), config.storage(), () -> new UUID(7, id.value()));
         ListStateMachine machine = new ListStateMachine();
         ReplicaEventLoop replica = new ReplicaEventLoop(

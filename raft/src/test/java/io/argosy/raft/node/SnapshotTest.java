@@ -41,7 +41,7 @@ class SnapshotTest {
     /** Commits commands and drops the older half of the log everywhere. */
     private static void writeAndTrim(Replicas replicas, String name, int count) {
         replicas.commit(name);
-        replicas.commitFiller(name, count);
+        replicas.commitPaddedCommands(name, count);
         trim(replicas);
         // The status shows the trim before the Raft core learns of it, and until then the leader can still send the
         // trimmed entries from memory. The log writer reports the trim to the core before it reports this write.
@@ -53,7 +53,7 @@ class SnapshotTest {
         for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
             await().until(() -> node.status().appliedIndex() >= index);
-            replicas.machine(number).makeDurable();
+            replicas.stateMachine(number).makeDurable();
             node.trim(index);
             await().until(() -> node.status().firstIndex() > 1);
         }
@@ -63,9 +63,10 @@ class SnapshotTest {
         String last = "last" + replicas.leaderNode().status().commitIndex();
         replicas.commit(last);
         replicas.awaitCommands(commands -> commands.contains(last));
-        Set<String> expected = new TreeSet<>(replicas.machine(replicas.leader()).commands());
+        Set<String> expected =
+                new TreeSet<>(replicas.stateMachine(replicas.leader()).commands());
         for (int number : replicas.runningIds()) {
-            assertThat(new TreeSet<>(replicas.machine(number).commands())).isEqualTo(expected);
+            assertThat(new TreeSet<>(replicas.stateMachine(number).commands())).isEqualTo(expected);
         }
     }
 
@@ -108,9 +109,9 @@ class SnapshotTest {
             awaitConvergence(replicas);
             RaftNode leader = replicas.leaderNode();
             long afterSnapshot = leader.status().lastIndex() + 1;
-            replicas.commitFiller("b", 100);
+            replicas.commitPaddedCommands("b", 100);
             await().until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
-            replicas.machine(replicas.leader()).makeDurable();
+            replicas.stateMachine(replicas.leader()).makeDurable();
 
             // One call, because a later one would succeed as soon as the snapshot has expired.
             leader.trim(leader.status().appliedIndex());
@@ -135,9 +136,9 @@ class SnapshotTest {
             replicas.stop(behind);
             RaftNode leader = replicas.leaderNode();
             long afterSnapshot = leader.status().lastIndex() + 1;
-            replicas.commitFiller("b", 100);
+            replicas.commitPaddedCommands("b", 100);
             await().until(() -> leader.status().peers().stream().anyMatch(peer -> peer.unresponsive()));
-            replicas.machine(replicas.leader()).makeDurable();
+            replicas.stateMachine(replicas.leader()).makeDurable();
 
             // One call, because a later one would succeed as soon as the snapshot has expired.
             leader.trim(leader.status().appliedIndex());
@@ -165,7 +166,7 @@ class SnapshotTest {
             // The replica counts towards the quorum, and recovers everything after a restart.
             replicas.stop(replicas.followerOtherThan(follower));
             replicas.commit("with the one that lost its state");
-            replicas.machine(follower).makeDurable();
+            replicas.stateMachine(follower).makeDurable();
             replicas.stop(follower);
             replicas.start(follower);
             awaitConvergence(replicas);
@@ -210,7 +211,7 @@ class SnapshotTest {
     }
 
     private DiskReplicaStore openedStore() throws IOException {
-        return DiskReplicaStore.openWithoutThread(
+        return DiskReplicaStore.openWithoutMaintenanceThread(
                 new FileSystemDisk(),
                 directory,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30),

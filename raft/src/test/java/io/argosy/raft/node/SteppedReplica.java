@@ -22,13 +22,14 @@ import java.util.function.Consumer;
 public final class SteppedReplica {
 
     /** Answer of a step after the last one. */
-    public static final long ENDED = SteppedWorker.ENDED;
+    public static final long WORKER_STOPPED = SteppedWorker.WORKER_STOPPED;
 
     private final ReplicaEventLoop replica;
     private final ReplicaStore store;
 
     /** Called when a worker has work. */
-    public record WakeCallbacks(Runnable loop, Runnable writer, Runnable applier, Runnable bulk, Executor readers) {}
+    public record WakeCallbacks(
+            Runnable loop, Runnable writer, Runnable applier, Runnable bulkTransfer, Executor readers) {}
 
     public SteppedReplica(
             RaftConfig config,
@@ -40,7 +41,11 @@ public final class SteppedReplica {
             WakeCallbacks wakes)
             throws IOException {
         ReplicaEventLoop.WorkerSignals lanes = new ReplicaEventLoop.WorkerSignals(
-                wakes.loop()::run, wakes.writer()::run, wakes.applier()::run, wakes.bulk()::run, wakes.readers());
+                wakes.loop()::run,
+                wakes.writer()::run,
+                wakes.applier()::run,
+                wakes.bulkTransfer()::run,
+                wakes.readers());
         this.store = store;
         this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, environment, lanes);
     }
@@ -54,7 +59,7 @@ public final class SteppedReplica {
      *
      * @param rests as {@link CallerRunsWorker} lets it rest
      */
-    public long stepLoop(boolean rests) {
+    public long stepEventLoop(boolean rests) {
         long waitNanos = replica.step();
         return waitNanos > 0 && rests ? Math.max(waitNanos, replica.idleNanos()) : waitNanos;
     }
@@ -85,7 +90,7 @@ public final class SteppedReplica {
         return replica.applier().hasWork();
     }
 
-    public long stepBulk() {
+    public long stepBulkTransfer() {
         return replica.bulk().step();
     }
 

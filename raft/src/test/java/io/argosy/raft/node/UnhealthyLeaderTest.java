@@ -75,9 +75,10 @@ class UnhealthyLeaderTest {
         SplittableRandom random = new SplittableRandom(config.self().value());
         FaultyDisk disk = new FaultyDisk(random.split());
         if (config.self().equals(FIRST)) {
-            disk.quota(QUOTA_BYTES);
+            disk.setQuota(QUOTA_BYTES);
         }
-        DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, config.dataDir(), STORAGE, UUID::randomUUID);
+        DiskReplicaStore store =
+                DiskReplicaStore.openWithoutMaintenanceThread(disk, config.dataDir(), STORAGE, UUID::randomUUID);
         stores.add(store);
         Runnable stepsAnyway = () -> {};
         SteppedReplica replica = new SteppedReplica(
@@ -118,14 +119,14 @@ class UnhealthyLeaderTest {
             assertThat(nowNanos).as("virtual time").isLessThan(endNanos);
             nowNanos += TIMING.tick().toNanos() / 2;
             for (SteppedReplica replica : replicas) {
-                replica.stepLoop(false);
+                replica.stepEventLoop(false);
                 if (replica.gatherWrites()) {
                     replica.performWrites();
                 } else {
                     replica.stepIdleWriter();
                 }
                 replica.stepApplier();
-                replica.stepBulk();
+                replica.stepBulkTransfer();
             }
             assertThat(failures).isEmpty();
         }
@@ -143,7 +144,7 @@ class UnhealthyLeaderTest {
         return await(result);
     }
 
-    private void assertThatAnotherOneTakesOver() {
+    private void assertAnotherReplicaBecomesLeader() {
         runUntil(() -> leader().filter(leader -> leader != firstReplica()).isPresent());
         assertThat(propose(leader().orElseThrow(), 1)).isInstanceOf(ProposeResult.Committed.class);
     }
@@ -159,7 +160,7 @@ class UnhealthyLeaderTest {
             assertThat(firstReplica().status().logBytes()).isLessThan(QUOTA_BYTES);
         }
 
-        assertThatAnotherOneTakesOver();
+        assertAnotherReplicaBecomesLeader();
 
         assertThat(firstReplica().status().diskFull()).isTrue();
     }
@@ -169,7 +170,7 @@ class UnhealthyLeaderTest {
     void leaderWithASkewedClockTransfersLeadership() {
         network.reportClockSkew(FIRST);
 
-        assertThatAnotherOneTakesOver();
+        assertAnotherReplicaBecomesLeader();
 
         assertThat(firstReplica().status().diskFull()).isFalse();
     }
@@ -183,7 +184,7 @@ class UnhealthyLeaderTest {
         logger.addAppender(logged);
         try {
             network.reportClockSkew(FIRST);
-            assertThatAnotherOneTakesOver();
+            assertAnotherReplicaBecomesLeader();
         } finally {
             logger.detachAppender(logged);
         }

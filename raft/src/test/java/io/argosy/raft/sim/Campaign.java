@@ -25,13 +25,13 @@ import java.util.function.Supplier;
  */
 public final class Campaign {
 
-    private static final int SHRINKING_RUNS = 1_000;
-    private static final long SHRINKING_NANOS = TimeUnit.MINUTES.toNanos(3);
+    private static final int SHRINK_RUNS_MAX = 1_000;
+    private static final long SHRINK_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
     private static final int NAME_LENGTH_MAX = 150;
     private static final Set<String> CAMPAIGN_OPTIONS =
             Set.of("--seeds", "--from", "--minutes", "--jobs", "--resume", "--twice", "--dir");
-    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PROGRESS_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SAVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Options options;
     private final Path directory;
@@ -41,7 +41,7 @@ public final class Campaign {
     /** An interrupted campaign resumes at the lowest of these seeds. */
     private final TreeSet<Long> runningSeeds = new TreeSet<>();
     /** With their lines in the file; one that failed in an earlier campaign stays until it passes. */
-    private final Map<Long, String> failed = new TreeMap<>();
+    private final Map<Long, String> failuresBySeed = new TreeMap<>();
 
     private final List<Long> retrySeeds = new ArrayList<>();
     private final long startNanos = System.nanoTime();
@@ -49,9 +49,9 @@ public final class Campaign {
     private long lastSaveNanos = startNanos;
 
     private record Options(
-            long seeds,
+            long seedCount,
             long firstSeed,
-            long minutes,
+            long timeLimitMinutes,
             int jobs,
             boolean resume,
             boolean runTwice,
@@ -103,7 +103,8 @@ public final class Campaign {
 
         /** One directory for each first seed and plan, so that campaigns share neither progress nor failed seeds. */
         Path campaignDirectory() {
-            String name = System.getProperty("sim.state", "ledger") + " --from " + firstSeed + plan.overrideOptions();
+            String name =
+                    System.getProperty("sim.state", "ledger") + " --from " + firstSeed + plan.formatOverrideOptions();
             String plain = name.replace(" --", "-").replace(' ', '-');
             return directory.resolve(
                     plain.length() <= NAME_LENGTH_MAX
@@ -122,11 +123,11 @@ public final class Campaign {
             from = Long.parseLong(Files.readString(nextSeedFile()).strip());
             System.out.println("going on with seed " + from + ", from " + nextSeedFile());
         }
-        if (Files.exists(failures())) {
-            for (String line : Files.readAllLines(failures())) {
-                failed.put(Long.parseLong(line.strip().split(" ", 2)[0]), line);
+        if (Files.exists(failuresFile())) {
+            for (String line : Files.readAllLines(failuresFile())) {
+                failuresBySeed.put(Long.parseLong(line.strip().split(" ", 2)[0]), line);
             }
-            retrySeeds.addAll(failed.keySet());
+            retrySeeds.addAll(failuresBySeed.keySet());
         }
         this.nextSeed = new AtomicLong(from);
     }
@@ -135,7 +136,7 @@ public final class Campaign {
         return directory.resolve("next-seed");
     }
 
-    private Path failures() {
+    private Path failuresFile() {
         return directory.resolve("failed-seeds");
     }
 
@@ -174,17 +175,17 @@ public final class Campaign {
         }
         System.out.println(
                 "seed " + plan.seed() + " FAILS: " + attempt.failure().get());
-        Shrinker.ShrinkResult smallest = new Shrinker(workloads, SHRINKING_RUNS, SHRINKING_NANOS).shrink(plan);
+        Shrinker.ShrinkResult smallest = new Shrinker(workloads, SHRINK_RUNS_MAX, SHRINK_TIMEOUT_NANOS).shrink(plan);
         System.out.println("smallest of " + smallest.runs() + " runs that fail likewise: " + smallest.failure());
         System.out.println("again: " + System.getProperty("sim.command", "scripts/simulate.sh") + " "
-                + smallest.plan().asOptions());
+                + smallest.plan().toCommandLineOptions());
         return 1;
     }
 
     // ------------------------------------------------------------------------------------------------- many seeds
 
     private int runAllSeeds() throws InterruptedException {
-        save();
+        saveProgress();
         List<Thread> workers = new ArrayList<>();
         for (int i = 0; i < options.jobs; i++) {
             Thread worker = new Thread(this::runWorker, "simulate-" + i);
@@ -195,9 +196,9 @@ public final class Campaign {
             worker.join();
         }
         printProgress();
-        save();
-        if (!failed.isEmpty()) {
-            System.out.println("FAILED seeds: " + failed.keySet() + ", kept in " + failures());
+        saveProgress();
+        if (!failuresBySeed.isEmpty()) {
+            System.out.println("FAILED seeds: " + failuresBySeed.keySet() + ", kept in " + failuresFile());
             return 1;
         }
         System.out.println("all passed");
@@ -226,9 +227,9 @@ public final class Campaign {
         if (!retrySeeds.isEmpty()) {
             return Optional.of(retrySeeds.remove(0));
         }
-        boolean late =
-                options.minutes > 0 && System.nanoTime() - startNanos > TimeUnit.MINUTES.toNanos(options.minutes);
-        if (late || totals.seeds + failed.size() >= options.seeds) {
+        boolean late = options.timeLimitMinutes > 0
+                && System.nanoTime() - startNanos > TimeUnit.MINUTES.toNanos(options.timeLimitMinutes);
+        if (late || totals.seeds + failuresBySeed.size() >= options.seedCount) {
             return Optional.empty();
         }
         long seed = nextSeed.getAndIncrement();
@@ -239,25 +240,26 @@ public final class Campaign {
     private synchronized void onSeedFinished(long seed, RaftSimulation simulation, Optional<String> failure) {
         runningSeeds.remove(seed);
         if (failure.isPresent()) {
-            failed.put(seed, seed + " " + failure.get().lines().findFirst().orElse(""));
+            failuresBySeed.put(
+                    seed, seed + " " + failure.get().lines().findFirst().orElse(""));
             System.out.println("seed " + seed + " FAILS: " + failure.get());
         } else {
-            failed.remove(seed);
+            failuresBySeed.remove(seed);
             totals.add(simulation.statistics());
         }
-        if (failure.isPresent() || System.nanoTime() - lastSaveNanos > SAVE_NANOS) {
-            save();
+        if (failure.isPresent() || System.nanoTime() - lastSaveNanos > SAVE_INTERVAL_NANOS) {
+            saveProgress();
         }
-        if (System.nanoTime() - lastProgressNanos > PROGRESS_NANOS) {
+        if (System.nanoTime() - lastProgressNanos > PROGRESS_INTERVAL_NANOS) {
             printProgress();
         }
     }
 
     /** The failed seeds first: a kill in between makes one run twice, and none is lost. */
-    private void save() {
+    private void saveProgress() {
         lastSaveNanos = System.nanoTime();
         try {
-            replaceFile(failures(), failed.values());
+            replaceFile(failuresFile(), failuresBySeed.values());
             replaceFile(
                     nextSeedFile(),
                     List.of(Long.toString(runningSeeds.isEmpty() ? nextSeed.get() : runningSeeds.first())));
@@ -290,7 +292,7 @@ public final class Campaign {
                 totals.seeds / cpuSeconds,
                 totals.events / cpuSeconds,
                 nextSeed.get(),
-                failed.size(),
+                failuresBySeed.size(),
                 totals);
     }
 }

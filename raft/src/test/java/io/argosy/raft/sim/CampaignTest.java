@@ -80,7 +80,7 @@ final class CampaignTest {
 
         int code = run(
                 () -> {
-                    kept.add(file("ledger-from-1", "failed-seeds"));
+                    kept.add(readCampaignFile("ledger-from-1", "failed-seeds"));
                     return new Ledger();
                 },
                 "--seeds",
@@ -88,7 +88,7 @@ final class CampaignTest {
 
         assertThat(code).isZero();
         assertThat(kept).singleElement().asString().startsWith("1 ").contains("fails on purpose");
-        assertThat(file("ledger-from-1", "failed-seeds")).isEmpty();
+        assertThat(readCampaignFile("ledger-from-1", "failed-seeds")).isEmpty();
     }
 
     @Test
@@ -136,12 +136,12 @@ final class CampaignTest {
         private final Workload ledger = new Ledger();
 
         @Override
-        public SimulatedStateMachine machine(int position, Disk disk) {
-            return ledger.machine(position, disk);
+        public SimulatedStateMachine createStateMachine(int position, Disk disk) {
+            return ledger.createStateMachine(position, disk);
         }
 
         @Override
-        public ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random) {
+        public ByteBuffer createCommand(long operation, int payloadBytesMax, SplittableRandom random) {
             throw new IllegalStateException("fails on purpose");
         }
 
@@ -164,10 +164,10 @@ final class CampaignTest {
     }
 
     private String resumePoint(String campaign) {
-        return file(campaign, "next-seed");
+        return readCampaignFile(campaign, "next-seed");
     }
 
-    private String file(String campaign, String name) {
+    private String readCampaignFile(String campaign, String name) {
         try {
             return Files.readString(directory.resolve(campaign).resolve(name)).strip();
         } catch (IOException e) {

@@ -11,14 +11,14 @@ final class Chaos {
     private final SimulatedCluster cluster;
     private final EventQueue events;
     private final SplittableRandom random;
-    private final long meanGapNanos;
+    private final long meanFaultIntervalNanos;
     private boolean stopped;
 
     Chaos(SimulatedCluster cluster, EventQueue events, SplittableRandom random) {
         this.cluster = cluster;
         this.events = events;
         this.random = random;
-        this.meanGapNanos = (50 + random.nextLong(1_500)) * MILLI;
+        this.meanFaultIntervalNanos = (50 + random.nextLong(1_500)) * MILLI;
         scheduleNextFault();
         churnMembership(random.nextLong(1, 1_000) * MILLI);
     }
@@ -42,7 +42,7 @@ final class Chaos {
     }
 
     private void scheduleNextFault() {
-        events.schedule(random.nextLong(2 * meanGapNanos), () -> {
+        events.schedule(random.nextLong(2 * meanFaultIntervalNanos), () -> {
             if (!stopped) {
                 injectFault();
                 scheduleNextFault();
@@ -69,15 +69,15 @@ final class Chaos {
                 events.schedule(random.nextLong(2_000) * MILLI, () -> victim.electable(true));
             }
             case 11 -> victim.resign();
-            case 12, 13 -> cluster.transferRandomly();
-            case 14 -> transferStorm();
+            case 12, 13 -> cluster.transferLeadershipRandomly();
+            case 14 -> transferLeadershipRepeatedly();
             default -> cluster.trimRandomly();
         }
     }
 
-    private void transferStorm() {
+    private void transferLeadershipRepeatedly() {
         for (int i = 0; i < 20; i++) {
-            events.schedule(random.nextLong(1_000) * MILLI, cluster::transferRandomly);
+            events.schedule(random.nextLong(1_000) * MILLI, cluster::transferLeadershipRandomly);
         }
     }
 
@@ -91,19 +91,19 @@ final class Chaos {
     private void isolate(SimulatedReplica victim, boolean in, boolean out) {
         for (SimulatedReplica other : cluster.replicas()) {
             if (in) {
-                cluster.network().cutLink(other.position(), victim.position());
+                cluster.network().cutLink(other.replicaIndex(), victim.replicaIndex());
             }
             if (out) {
-                cluster.network().cutLink(victim.position(), other.position());
+                cluster.network().cutLink(victim.replicaIndex(), other.replicaIndex());
             }
         }
         healLater();
     }
 
     private void cutLink(SimulatedReplica a, SimulatedReplica b) {
-        cluster.network().cutLink(a.position(), b.position());
+        cluster.network().cutLink(a.replicaIndex(), b.replicaIndex());
         if (random.nextBoolean()) {
-            cluster.network().cutLink(b.position(), a.position());
+            cluster.network().cutLink(b.replicaIndex(), a.replicaIndex());
         }
         healLater();
     }

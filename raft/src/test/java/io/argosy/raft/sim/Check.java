@@ -8,7 +8,7 @@ import io.argosy.raft.core.RaftMessage;
 abstract class Check {
 
     /** The node's store opened what an earlier life left, and its replica is about to begin. */
-    void started(SimulatedNode node) {}
+    void onStarted(SimulatedNode node) {}
 
     /** After one turn of the node's loop. */
     void afterStep(SimulatedNode node) {}

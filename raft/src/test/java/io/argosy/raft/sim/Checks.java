@@ -23,7 +23,7 @@ final class Checks {
     private final Check[] checks;
     private long[] committedTerms = new long[1024];
     private int[] committedCrcs = new int[1024];
-    private boolean[] contentKnown = new boolean[1024];
+    private boolean[] committedCrcKnown = new boolean[1024];
     private long committedIndex;
     private long highestLeaderTerm;
     private final TreeMap<Long, Membership> memberships = new TreeMap<>();
@@ -62,9 +62,9 @@ final class Checks {
         return highestLeaderTerm;
     }
 
-    void started(SimulatedNode node) {
+    void onStarted(SimulatedNode node) {
         for (Check check : checks) {
-            check.started(node);
+            check.onStarted(node);
         }
     }
 
@@ -76,7 +76,7 @@ final class Checks {
             if (index >= committedTerms.length) {
                 committedTerms = Arrays.copyOf(committedTerms, committedTerms.length * 2);
                 committedCrcs = Arrays.copyOf(committedCrcs, committedTerms.length);
-                contentKnown = Arrays.copyOf(contentKnown, committedTerms.length);
+                committedCrcKnown = Arrays.copyOf(committedCrcKnown, committedTerms.length);
             }
             committedTerms[(int) index] = term;
             committedIndex = index;
@@ -127,8 +127,8 @@ final class Checks {
         }
         // Computed from the payload, not taken from the header.
         int crc = LogEntry.crcOf(entry.payload());
-        if (!contentKnown[index]) {
-            contentKnown[index] = true;
+        if (!committedCrcKnown[index]) {
+            committedCrcKnown[index] = true;
             committedCrcs[index] = crc;
         }
         if (committedCrcs[index] != crc) {
@@ -137,7 +137,7 @@ final class Checks {
     }
 
     /** E10: R36, R37. */
-    private void requireSuccessor(SimulatedNode node, Membership before, Membership now) {
+    private void requireValidMembershipChange(SimulatedNode node, Membership before, Membership now) {
         require(now.retiredIds().containsAll(before.retiredIds()), node, "E10 R37 forgets used ids: " + now);
         for (RaftMember member : now.members()) {
             require(!before.isRetired(member.id()), node, "E10 R37 uses an id again: " + now);
@@ -193,7 +193,7 @@ final class Checks {
         if (entry.type() == EntryType.CONFIG && !memberships.containsKey(entry.index())) {
             Membership now = Membership.decode(entry.payload());
             if (!memberships.isEmpty()) {
-                requireSuccessor(node, memberships.lastEntry().getValue(), now);
+                requireValidMembershipChange(node, memberships.lastEntry().getValue(), now);
             }
             memberships.put(entry.index(), now);
         }

@@ -31,11 +31,11 @@ final class Clients {
     }
 
     private static final class Operation {
-        final long acknowledgedBefore;
+        final long acknowledgedIndexAtStart;
         Outcome outcome = Outcome.PENDING;
 
-        Operation(long acknowledgedBefore) {
-            this.acknowledgedBefore = acknowledgedBefore;
+        Operation(long acknowledgedIndexAtStart) {
+            this.acknowledgedIndexAtStart = acknowledgedIndexAtStart;
         }
     }
 
@@ -44,9 +44,9 @@ final class Clients {
     private final SplittableRandom random;
     private final Workload workload;
     private final List<Operation> operations = new ArrayList<>();
-    private final Map<Long, Long> committedAt = new HashMap<>();
+    private final Map<Long, Long> commitIndexByOperation = new HashMap<>();
     private long acknowledgedIndex;
-    private long learntIndex;
+    private long lastObservedCommitIndex;
     private boolean stopped;
 
     Clients(RaftSimulation simulation, SplittableRandom random, Workload workload) {
@@ -102,7 +102,7 @@ final class Clients {
         long number = operations.size();
         Operation operation = new Operation(acknowledgedIndex);
         operations.add(operation);
-        ByteBuffer command = workload.command(number, simulation.parameters().payloadBytesMax, random);
+        ByteBuffer command = workload.createCommand(number, simulation.parameters().payloadBytesMax, random);
         node.replica().propose(command, LogEntry.crcOf(command), result -> onResult(node, number, operation, result));
         simulation.statistics().operations++;
     }
@@ -111,7 +111,7 @@ final class Clients {
         simulation.checks().require(operation.outcome == Outcome.PENDING, node, "R54 operation " + number + " twice");
         if (result instanceof ProposeResult.Committed committed) {
             operation.outcome = Outcome.ACKNOWLEDGED;
-            Long at = committedAt.get(number);
+            Long at = commitIndexByOperation.get(number);
             if (at == null || at != committed.index()) {
                 throw simulation
                         .checks()
@@ -120,20 +120,20 @@ final class Clients {
                                 "E12 operation " + number + " acknowledged at " + committed.index() + " but stands at "
                                         + at);
             }
-            if (committed.index() <= operation.acknowledgedBefore) {
+            if (committed.index() <= operation.acknowledgedIndexAtStart) {
                 throw simulation
                         .checks()
                         .violation(
                                 node,
                                 "operation " + number + " at " + committed.index() + " began after "
-                                        + operation.acknowledgedBefore + " was acknowledged");
+                                        + operation.acknowledgedIndexAtStart + " was acknowledged");
             }
             acknowledgedIndex = Math.max(acknowledgedIndex, committed.index());
         } else if (result instanceof ProposeResult.Indeterminate) {
-            simulation.statistics().operationsUnknown++;
+            simulation.statistics().operationsWithUnknownOutcome++;
         } else {
             operation.outcome = Outcome.REFUSED;
-            if (committedAt.containsKey(number)) {
+            if (commitIndexByOperation.containsKey(number)) {
                 throw simulation.checks().violation(node, "R54 operation " + number + " refused but stands in the log");
             }
         }
@@ -141,16 +141,18 @@ final class Clients {
 
     /** An entry became known for certain. */
     void onCommitted(SimulatedNode node, LogEntry entry) {
-        if (entry.index() <= learntIndex) {
+        if (entry.index() <= lastObservedCommitIndex) {
             return;
         }
-        if (entry.index() != learntIndex + 1) {
-            throw simulation.checks().violation(node, "E8 applied " + entry + " but only " + learntIndex + " was seen");
+        if (entry.index() != lastObservedCommitIndex + 1) {
+            throw simulation
+                    .checks()
+                    .violation(node, "E8 applied " + entry + " but only " + lastObservedCommitIndex + " was seen");
         }
-        learntIndex = entry.index();
+        lastObservedCommitIndex = entry.index();
         if (entry.type() == EntryType.COMMAND) {
             long number = workload.operationOf(entry.payload());
-            Long before = committedAt.put(number, entry.index());
+            Long before = commitIndexByOperation.put(number, entry.index());
             if (before != null) {
                 throw simulation.checks().violation(node, "operation " + number + " stands twice, first at " + before);
             }
@@ -218,6 +220,6 @@ final class Clients {
 
     void onNodeDied(SimulatedNode node) {
         // Its callers never hear: pending stays pending, which is unknown.
-        simulation.trace().addToHash(node.position());
+        simulation.trace().addToHash(node.nodeIndex());
     }
 }

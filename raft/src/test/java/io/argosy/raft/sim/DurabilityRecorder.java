@@ -44,7 +44,7 @@ final class DurabilityRecorder {
 
     private HardState hardState = HardState.INITIAL;
     /** Damage of which its store cannot tell whether it was acknowledged: it lost power in the middle of a batch. */
-    private List<CorruptRange> uncertainRanges = List.of();
+    private List<CorruptRange> possiblyTornRanges = List.of();
 
     private @Nullable DiskReplicaStore store;
 
@@ -65,8 +65,8 @@ final class DurabilityRecorder {
         return hardState;
     }
 
-    boolean hasUncertainRanges() {
-        return !uncertainRanges.isEmpty();
+    boolean hasPossiblyTornRanges() {
+        return !possiblyTornRanges.isEmpty();
     }
 
     /** As the store has them, up to what is damaged in it. */
@@ -105,7 +105,7 @@ final class DurabilityRecorder {
         }
     }
 
-    private void put(long index, long term) {
+    private void recordEntryTerm(long index, long term) {
         if (index >= terms.length) {
             terms = Arrays.copyOf(terms, (int) index * 2);
         }
@@ -123,15 +123,15 @@ final class DurabilityRecorder {
                     "R26 a snapshot of index " + snapshot.index() + " takes away committed entry " + index);
         }
         for (long index = 1; index <= snapshot.index(); index++) {
-            put(index, checks.committedTerm(index));
+            recordEntryTerm(index, checks.committedTerm(index));
         }
         syncedIndex = lastIndex;
         durableIndex = lastIndex;
-        uncertainRanges = List.of();
+        possiblyTornRanges = List.of();
     }
 
     /** Compares the store as it was opened with what it had promised, then watches it. */
-    ReplicaStore verifyAndWrap(DiskReplicaStore opened, boolean damageable) throws IOException {
+    ReplicaStore verifyAndWrapStore(DiskReplicaStore opened, boolean damageable) throws IOException {
         store = opened;
         RaftLog log = opened.log();
         opened.publishedSnapshot()
@@ -143,7 +143,7 @@ final class DurabilityRecorder {
                     found.term() > hardState.term()
                             || found.equals(hardState)
                             || isNewerVote(found)
-                            || isUnknownEndOfTheSame(found),
+                            || differsOnlyByUnknownLogEnd(found),
                     node,
                     "R1 hard state was " + hardState + " and is " + found);
             checks.require(
@@ -153,14 +153,14 @@ final class DurabilityRecorder {
             for (CorruptRange damage : log.corruptRanges()) {
                 // An unfinished batch whose trailer got to the disk before the rest is kept as damaged: whether it was
                 // ever acknowledged cannot be told from here (docs/internals/raft-rules.md, 9, point 2).
-                boolean known = uncertainRanges.stream()
+                boolean known = possiblyTornRanges.stream()
                         .anyMatch(d -> d.fromIndex() <= damage.fromIndex() && d.toIndex() >= damage.toIndex());
                 checks.require(
                         known || damage.fromIndex() > syncedIndex,
                         node,
                         "R33 what was synced up to " + syncedIndex + " shows damage " + damage);
             }
-            uncertainRanges = log.corruptRanges();
+            possiblyTornRanges = log.corruptRanges();
         }
         List<TermStart> starts = log.terms();
         int at = 0;
@@ -176,7 +176,7 @@ final class DurabilityRecorder {
                         "R29 entry " + index + " was of term " + terms[(int) index] + " and is of " + term);
             }
             // The log does not know the term of an entry in a gap until it is repaired.
-            put(index, index <= syncedIndex && !log.termKnown(index) ? terms[(int) index] : term);
+            recordEntryTerm(index, index <= syncedIndex && !log.termKnown(index) ? terms[(int) index] : term);
         }
         lastIndex = log.lastIndex();
         // Opening makes durable what it finds, or else it could not build on it.
@@ -193,7 +193,7 @@ final class DurabilityRecorder {
      *
      * @param termsKnown whether each entry's term was known before the repair, from the first index of the range on
      */
-    private void onInserted(IndexRange range, boolean[] termsKnown) {
+    private void onRepairedSegmentInserted(IndexRange range, boolean[] termsKnown) {
         List<TermStart> starts = Objects.requireNonNull(store).log().terms();
         for (long index = range.from(); index <= range.to(); index++) {
             long term = -1;
@@ -209,7 +209,7 @@ final class DurabilityRecorder {
                     "R32 entry " + index + " was of term " + terms[(int) index] + " and is repaired as of " + term);
             terms[(int) index] = term;
         }
-        uncertainRanges = uncertainRanges.stream()
+        possiblyTornRanges = possiblyTornRanges.stream()
                 .filter(d -> d.fromIndex() < range.from() || d.toIndex() > range.to())
                 .toList();
     }
@@ -219,8 +219,8 @@ final class DurabilityRecorder {
     }
 
     /** It died before it could say that it had noted what it was about to do, or had taken the note back. */
-    private boolean isUnknownEndOfTheSame(HardState found) {
-        return node.isAsync() && found.withUnknownLogEnd().equals(hardState.withUnknownLogEnd());
+    private boolean differsOnlyByUnknownLogEnd(HardState found) {
+        return node.usesAsyncFlush() && found.withUnknownLogEnd().equals(hardState.withUnknownLogEnd());
     }
 
     private final class RecordingStore implements ReplicaStore {
@@ -274,7 +274,7 @@ final class DurabilityRecorder {
                 checks.require(
                         node.corruptible(), node, "R29 log ends at " + lastIndex + ", applied is " + appliedIndex);
                 for (long index = lastIndex + 1; index <= log.lastIndex(); index++) {
-                    put(index, checks.committedTerm(index));
+                    recordEntryTerm(index, checks.committedTerm(index));
                 }
                 syncedIndex = lastIndex;
                 durableIndex = lastIndex;
@@ -291,7 +291,7 @@ final class DurabilityRecorder {
         public void joinGroup(String groupName, Membership membership) throws IOException {
             store.joinGroup(groupName, membership);
             if (lastIndex == 0) {
-                put(1, 0);
+                recordEntryTerm(1, 0);
                 syncedIndex = 1;
                 durableIndex = 1;
             }
@@ -320,8 +320,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public void keepLog(SnapshotManifest snapshot) throws IOException {
-            store.keepLog(snapshot);
+        public void recordSnapshotKeepingLog(SnapshotManifest snapshot) throws IOException {
+            store.recordSnapshotKeepingLog(snapshot);
         }
 
         @Override
@@ -330,8 +330,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public ReplacementSegment beginReplacement(IndexRange range, long prevTerm) throws IOException {
-            return store.beginReplacement(range, prevTerm);
+        public ReplacementSegment beginReplacementSegment(IndexRange range, long prevTerm) throws IOException {
+            return store.beginReplacementSegment(range, prevTerm);
         }
 
         @Override
@@ -344,7 +344,7 @@ final class DurabilityRecorder {
             }
             boolean inserted = store.insertSegment(patch);
             if (inserted) {
-                onInserted(patch.range(), termsKnown);
+                onRepairedSegmentInserted(patch.range(), termsKnown);
                 if (prepends) {
                     node.statistics().filesBackfilled++;
                 } else {
@@ -375,8 +375,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public OutgoingSnapshot offerSnapshot(long index) throws IOException {
-            OutgoingSnapshot offered = store.offerSnapshot(index);
+        public OutgoingSnapshot prepareOutgoingSnapshot(long index) throws IOException {
+            OutgoingSnapshot offered = store.prepareOutgoingSnapshot(index);
             checks.checkSnapshot(node, offered.manifest());
             return offered;
         }
@@ -427,7 +427,7 @@ final class DurabilityRecorder {
                 // it.
                 long before = entry.index() - 1;
                 checks.onAppended(node, entry, log.termKnown(before) ? termAt(before) : -1);
-                put(entry.index(), entry.term());
+                recordEntryTerm(entry.index(), entry.term());
             }
             if (asyncFlush) {
                 syncedIndex = lastIndex;
@@ -456,8 +456,9 @@ final class DurabilityRecorder {
             } // Else what was lost without its terms gives way to the leader's, and votes remember it.
             log.truncateFrom(index, prevTerm);
             lastIndex = index - 1;
-            uncertainRanges =
-                    uncertainRanges.stream().filter(d -> d.fromIndex() < index).toList();
+            possiblyTornRanges = possiblyTornRanges.stream()
+                    .filter(d -> d.fromIndex() < index)
+                    .toList();
         }
 
         @Override
@@ -471,18 +472,18 @@ final class DurabilityRecorder {
             log.trim(upToIndex);
             if (log.firstIndex() > firstBefore) {
                 // Files kept for new segments, which then hold old records after their end.
-                node.statistics().filesKept += node.disk().list(node.directory()).stream()
+                node.statistics().spareSegmentsKept += node.disk().list(node.directory()).stream()
                         .filter(name -> name.endsWith(".spare"))
                         .count();
             }
-            uncertainRanges = uncertainRanges.stream()
+            possiblyTornRanges = possiblyTornRanges.stream()
                     .filter(d -> d.toIndex() >= log.firstIndex())
                     .toList();
         }
 
         @Override
-        public long spareBytes() {
-            return log.spareBytes();
+        public long spareSegmentBytes() {
+            return log.spareSegmentBytes();
         }
 
         @Override
@@ -501,8 +502,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public long indexAfterBytes(long bytes) {
-            return log.indexAfterBytes(bytes);
+        public long trimIndexToFreeBytes(long bytes) {
+            return log.trimIndexToFreeBytes(bytes);
         }
 
         @Override
@@ -526,8 +527,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public List<IndexRange> repairRanges() {
-            return log.repairRanges();
+        public List<IndexRange> rangesToRepair() {
+            return log.rangesToRepair();
         }
 
         @Override

@@ -9,7 +9,7 @@ public enum FaultClass {
     /** One replica, halves, random graphs, a ring, one link; both ways or one way. Streams notice late or never. */
     PARTITION,
     /** A link holds everything back, and bursts. */
-    CLOG,
+    LINK_STALL,
     /** An append stream breaks, and opens with a new session. */
     STREAM_BREAK,
     /** The process dies, perhaps in the middle of a batch of writes. Pages that it wrote stay in memory. */
@@ -43,9 +43,9 @@ public enum FaultClass {
     /** The state refers to bodies in the log: a replica that caught up by a snapshot fetches those below it. */
     BACKFILL,
     /** Power is lost in the middle of any disk operation, including startup, publication and repair. */
-    BREAK_OFF,
+    POWER_LOSS_IN_WRITE,
     /** Parts of snapshots and of fetched log come with a flipped bit. */
-    GARBLE,
+    TRANSFER_CORRUPTION,
     /** Replicas are added, promoted and removed, the leader too, down to one voter and up again. */
     MEMBERSHIP,
     /** A voter's disk is emptied, if every membership in effect survives that. The voter is a non-member until it is replaced. */
@@ -57,11 +57,11 @@ public enum FaultClass {
     /**
      * The group acknowledges before it syncs, and its operators change that. Replicas that lost power or had a disk
      * error, and have not caught up, stay a minority (D3). Only for three and more voters whose members and disks stay:
-     * not with MEMBERSHIP, WIPE, BIT_FLIP, MISDIRECT or BREAK_OFF.
+     * not with MEMBERSHIP, WIPE, BIT_FLIP, MISDIRECT or POWER_LOSS_IN_WRITE.
      */
     ASYNC,
     /** The loop sleeps through ticks in which nothing comes due, as on a server: no fault, but another timing. */
-    REST,
+    IDLE_SLEEP,
     /** Most appends bypass the page cache, in blocks so small that simulated appends contain some: no fault itself. */
     DIRECT_IO
 }

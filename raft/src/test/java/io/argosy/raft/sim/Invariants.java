@@ -37,7 +37,7 @@ final class Invariants {
     private final long[] terms;
     private final long[] commitIndexes;
     private final long[] appliedIndexes;
-    private final String[] leading;
+    private final String[] leaderTermAndIdByReplica;
     private long readsConfirmed;
 
     Invariants(SimulatedCluster cluster, int replicas) {
@@ -45,8 +45,8 @@ final class Invariants {
         this.terms = new long[replicas];
         this.commitIndexes = new long[replicas];
         this.appliedIndexes = new long[replicas];
-        this.leading = new String[replicas];
-        Arrays.fill(leading, "");
+        this.leaderTermAndIdByReplica = new String[replicas];
+        Arrays.fill(leaderTermAndIdByReplica, "");
     }
 
     /** Highest index that any replica knew to be committed. */
@@ -68,18 +68,18 @@ final class Invariants {
     }
 
     void onRestarted(SimulatedReplica replica) {
-        int i = replica.position();
+        int i = replica.replicaIndex();
         RaftCore core = replica.core();
         require(core.term() >= replica.disk().hardState().term(), replica, () -> "E8 term after restart");
         terms[i] = core.term();
         commitIndexes[i] = core.commitIndex();
         appliedIndexes[i] = replica.appliedIndex();
-        leading[i] = "";
+        leaderTermAndIdByReplica[i] = "";
     }
 
     /** After a turn of the replica's driver. */
     void afterStep(SimulatedReplica replica) {
-        int i = replica.position();
+        int i = replica.replicaIndex();
         RaftCore core = replica.core();
         require(core.term() >= terms[i], replica, () -> "E8 term");
         require(core.commitIndex() >= commitIndexes[i], replica, () -> "E8 commit index");
@@ -91,8 +91,8 @@ final class Invariants {
         recordCommitted(replica);
         if (core.role() == RaftRole.LEADER) {
             String me = core.term() + "/" + replica.id();
-            if (!leading[i].equals(me)) {
-                leading[i] = me;
+            if (!leaderTermAndIdByReplica[i].equals(me)) {
+                leaderTermAndIdByReplica[i] = me;
                 onElected(replica);
             }
         }
@@ -100,7 +100,7 @@ final class Invariants {
 
     private void onElected(SimulatedReplica replica) {
         RaftCore core = replica.core();
-        String name = "replica " + replica.id() + " from " + cluster.describeNow();
+        String name = "replica " + replica.id() + " from " + cluster.describeSeedAndTime();
         String other = leadersByTerm.putIfAbsent(core.term(), name);
         require(other == null, replica, () -> "E1 two leaders in term " + core.term() + ": " + other);
         for (int i = 1; i <= committedEntries.size(); i++) {
@@ -163,12 +163,12 @@ final class Invariants {
         return memberships.isEmpty() ? cluster.membership() : memberships.get(memberships.size() - 1);
     }
 
-    int membershipsCommitted() {
+    int committedMembershipCount() {
         return memberships.size();
     }
 
-    void applied(SimulatedReplica replica, LogEntry entry) {
-        int i = replica.position();
+    void onApplied(SimulatedReplica replica, LogEntry entry) {
+        int i = replica.replicaIndex();
         require(
                 entry.index() == appliedIndexes[i] + 1,
                 replica,
@@ -188,9 +188,9 @@ final class Invariants {
     void onPersisting(SimulatedReplica replica, PersistRequest persist) {
         if (persist.truncateFrom().isPresent()) {
             long from = persist.truncateFrom().getAsLong();
-            require(from > commitIndexes[replica.position()], replica, () -> "R17 truncation from " + from);
+            require(from > commitIndexes[replica.replicaIndex()], replica, () -> "R17 truncation from " + from);
             require(
-                    !leading[replica.position()].equals(persist.term() + "/" + replica.id()),
+                    !leaderTermAndIdByReplica[replica.replicaIndex()].equals(persist.term() + "/" + replica.id()),
                     replica,
                     () -> "E5 leader truncates from " + from);
         }
@@ -283,7 +283,7 @@ final class Invariants {
     /** The message is built only on failure, because building it costs far more than the check. */
     private void require(boolean holds, SimulatedReplica replica, Supplier<String> rule) {
         if (!holds) {
-            throw new AssertionError(rule.get() + " at replica " + replica.id() + "; " + cluster.describeNow());
+            throw new AssertionError(rule.get() + " at replica " + replica.id() + "; " + cluster.describeSeedAndTime());
         }
     }
 }

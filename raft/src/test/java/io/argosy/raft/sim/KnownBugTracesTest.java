@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *       {@code olderTermEntryOnAMajorityMayStillBeReplaced}
  *   <li>single-server change: {@code singleServerMembershipBugIsPrevented},
  *       {@code singleServerMembershipBugIsPrevented}
- *   <li>append ABA: {@code writeOfTheSameTermDoesNotMakeReplacementEntriesDurable},
+ *   <li>append ABA: {@code earlierWriteInTheSameTermDoesNotMarkOverwritingEntriesDurable},
  *       {@code fsyncOfTruncatedEntriesDoesNotMakeTheirReplacementsDurable}
  *   <li>read-index retry: {@code retriedReadIsNotConfirmedByResponsesToTheFirstAttempt}
  *   <li>pre-vote with check-quorum: {@code replicaThatReturnsWithAHigherTermFollowsAndTheGroupContinues},
@@ -58,7 +58,7 @@ class KnownBugTracesTest {
 
         others.forEach(other -> partition(simulation, other, List.of(a, e)));
         CompletableFuture<RaftAdminResult> promotion = submit(a, o -> o.promote(e.id()));
-        runUntil(simulation, "E knows that it is a voter", () -> knowsAsVoter(e));
+        runUntil(simulation, "E knows that it is a voter", () -> considersItselfVoter(e));
         long promotedBy = a.core().term();
         runUntil(simulation, "another replica leads", () -> others.stream().anyMatch(SimulatedNode::isLeader));
         SimulatedNode b =
@@ -71,8 +71,8 @@ class KnownBugTracesTest {
         simulation.runFor(100 * MILLI);
         partition(simulation, a, List.of(b, c));
         partition(simulation, e, List.of(b, c));
-        simulation.network().reconnect(d.position(), a.position());
-        simulation.network().reconnect(d.position(), e.position());
+        simulation.network().reconnect(d.nodeIndex(), a.nodeIndex());
+        simulation.network().reconnect(d.nodeIndex(), e.nodeIndex());
         runUntil(simulation, "A leads again", () -> a.isLeader() && a.core().term() > promotedBy);
         simulation.network().healAll();
         long committed = simulation.checks().committedIndex();
@@ -214,14 +214,14 @@ class KnownBugTracesTest {
         }
     }
 
-    private static boolean knowsAsVoter(SimulatedNode node) {
+    private static boolean considersItselfVoter(SimulatedNode node) {
         return node.membership().filter(m -> m.voter(node.id()).isPresent()).isPresent();
     }
 
     private static void partition(RaftSimulation simulation, SimulatedNode one, List<SimulatedNode> others) {
         for (SimulatedNode other : others) {
-            simulation.network().cut(one.position(), other.position());
-            simulation.network().cut(other.position(), one.position());
+            simulation.network().cut(one.nodeIndex(), other.nodeIndex());
+            simulation.network().cut(other.nodeIndex(), one.nodeIndex());
         }
     }
 

@@ -20,17 +20,17 @@ public final class Ledger implements Workload {
 
     private static final int ACCOUNTS = 61;
     /** Each operation whose number is a multiple of it lets go of old bodies. */
-    private static final int RELEASE_INTERVAL = 16;
+    private static final int OPERATIONS_PER_LOG_RELEASE = 16;
 
-    private static final int KEPT_ENTRIES = 150;
+    private static final int RETAINED_LOG_ENTRIES = 150;
 
     @Override
-    public SimulatedStateMachine machine(int position, Disk disk) {
+    public SimulatedStateMachine createStateMachine(int position, Disk disk) {
         return new Machine(disk);
     }
 
     @Override
-    public ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random) {
+    public ByteBuffer createCommand(long operation, int payloadBytesMax, SplittableRandom random) {
         byte[] bytes = new byte[8 + random.nextInt(payloadBytesMax)];
         Arrays.fill(bytes, (byte) operation);
         return ByteBuffer.wrap(bytes).putLong(0, operation);
@@ -45,7 +45,7 @@ public final class Ledger implements Workload {
     private static final class State {
         private long lastApplied;
         private long chainHash;
-        private long neededFromIndex = 1;
+        private long firstNeededIndex = 1;
         private final TreeMap<Integer, Long> accounts = new TreeMap<>();
         /** Independent of the order of the accounts. */
         private long accountsHash;
@@ -54,7 +54,7 @@ public final class Ledger implements Workload {
             State copy = new State();
             copy.lastApplied = lastApplied;
             copy.chainHash = chainHash;
-            copy.neededFromIndex = neededFromIndex;
+            copy.firstNeededIndex = firstNeededIndex;
             copy.accounts.putAll(accounts);
             copy.accountsHash = accountsHash;
             return copy;
@@ -99,8 +99,8 @@ public final class Ledger implements Workload {
                 if (entry.type() == EntryType.COMMAND) {
                     long operation = entry.payload().getLong(entry.payload().position());
                     state.put((int) (operation % ACCOUNTS), entry.payloadCrc() + operation);
-                    if (operation % RELEASE_INTERVAL == 0) {
-                        state.neededFromIndex = Math.max(state.neededFromIndex, entry.index() - KEPT_ENTRIES);
+                    if (operation % OPERATIONS_PER_LOG_RELEASE == 0) {
+                        state.firstNeededIndex = Math.max(state.firstNeededIndex, entry.index() - RETAINED_LOG_ENTRIES);
                     }
                 }
             }
@@ -108,7 +108,7 @@ public final class Ledger implements Workload {
 
         @Override
         public long firstNeededIndex() {
-            return Math.min(state.neededFromIndex, durableState.neededFromIndex);
+            return Math.min(state.firstNeededIndex, durableState.firstNeededIndex);
         }
 
         /** A head and one to three files of accounts, so that there is something to fetch in parts. */
@@ -118,7 +118,7 @@ public final class Ledger implements Workload {
             ByteBuffer head = ByteBuffer.allocate(32)
                     .putLong(state.lastApplied)
                     .putLong(state.chainHash)
-                    .putLong(state.neededFromIndex)
+                    .putLong(state.firstNeededIndex)
                     .putLong(state.accountsHash);
             write(directory.resolve("head"), head);
             int files = (int) (state.lastApplied % 3) + 1;
@@ -146,7 +146,7 @@ public final class Ledger implements Workload {
             ByteBuffer head = read(directory.resolve("head"));
             found.lastApplied = head.getLong();
             found.chainHash = head.getLong();
-            found.neededFromIndex = head.getLong();
+            found.firstNeededIndex = head.getLong();
             long accountsHash = head.getLong();
             for (String name : disk.list(directory)) {
                 if (!name.equals("head")) {
@@ -189,7 +189,7 @@ public final class Ledger implements Workload {
 
         @Override
         public long stateHash() {
-            return (state.chainHash * 31 + state.neededFromIndex) * 31 + state.accountsHash;
+            return (state.chainHash * 31 + state.firstNeededIndex) * 31 + state.accountsHash;
         }
     }
 }

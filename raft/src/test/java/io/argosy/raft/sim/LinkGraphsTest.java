@@ -24,7 +24,7 @@ class LinkGraphsTest {
     private static final int REPLICA_COUNT = 5;
     private static final int LINK_COUNT = 10;
     private static final long MILLI = 1_000_000;
-    private static final int SAMPLED_QUARTER = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
+    private static final int GRAPH_SAMPLE_OFFSET = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4})
@@ -34,11 +34,11 @@ class LinkGraphsTest {
         int unelectable = 0;
         RaftSimulation simulation = RaftSimulation.withoutFaults(REPLICA_COUNT, 1);
         for (int graph = 0; graph < 1 << LINK_COUNT; graph++) {
-            boolean chosen = graph % REPLICA_COUNT == leader && graph / REPLICA_COUNT % 4 == SAMPLED_QUARTER;
+            boolean chosen = graph % REPLICA_COUNT == leader && graph / REPLICA_COUNT % 4 == GRAPH_SAMPLE_OFFSET;
             if (!chosen && !LongRun.ENABLED) {
                 continue;
             }
-            boolean[][] up = links(graph);
+            boolean[][] up = toAdjacencyMatrix(graph);
             if (!anyReplicaReachesMajority(up)) {
                 hopeless++;
                 continue;
@@ -71,16 +71,16 @@ class LinkGraphsTest {
     /** If another replica leads, it is asked to hand over. */
     private static boolean makeLeader(RaftSimulation simulation, int wanted) {
         Optional<SimulatedNode> leader = simulation.anyLeader();
-        if (leader.isPresent() && leader.get().position() != wanted) {
+        if (leader.isPresent() && leader.get().nodeIndex() != wanted) {
             ReplicaId id = simulation.nodes().get(wanted).id();
             leader.get().runInProcess(() -> {
                 var unused = leader.get().replica().operations().transferLeadership(Optional.of(id));
             });
         }
-        return leader.isPresent() && leader.get().position() == wanted;
+        return leader.isPresent() && leader.get().nodeIndex() == wanted;
     }
 
-    private static boolean[][] links(int graph) {
+    private static boolean[][] toAdjacencyMatrix(int graph) {
         boolean[][] up = new boolean[REPLICA_COUNT][REPLICA_COUNT];
         int bit = 0;
         for (int i = 0; i < REPLICA_COUNT; i++) {

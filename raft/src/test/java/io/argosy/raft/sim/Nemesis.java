@@ -34,7 +34,7 @@ final class Nemesis {
     private final EventQueue events;
     private final NodeNetwork network;
     private final SplittableRandom scheduleRandom;
-    private final Optional<Set<Integer>> enabledFaults;
+    private final Optional<Set<Integer>> enabledFaultNumbers;
     /** Each fault has its own generator, so that its draws do not affect later faults. */
     private SplittableRandom random;
 
@@ -43,54 +43,54 @@ final class Nemesis {
     private boolean stopped;
     private int faultCount;
 
-    /** @param enabledFaults numbers of the strikes that happen; empty for all */
-    Nemesis(RaftSimulation simulation, SplittableRandom random, Optional<Set<Integer>> enabledFaults) {
+    /** @param enabledFaultNumbers numbers of the strikes that happen; empty for all */
+    Nemesis(RaftSimulation simulation, SplittableRandom random, Optional<Set<Integer>> enabledFaultNumbers) {
         this.simulation = simulation;
         this.events = simulation.events();
         this.network = simulation.network();
         this.scheduleRandom = random;
         this.random = random.split();
-        this.enabledFaults = enabledFaults;
-        action(FaultClass.KILL, this::kill);
-        action(FaultClass.POWER_LOSS, this::losePower);
-        action(FaultClass.RESTART_ALL, this::crashManyAtOnce);
-        action(FaultClass.PARTITION, this::partition);
-        action(FaultClass.CLOG, this::stallLinks);
-        action(
+        this.enabledFaultNumbers = enabledFaultNumbers;
+        registerFaultAction(FaultClass.KILL, this::kill);
+        registerFaultAction(FaultClass.POWER_LOSS, this::losePower);
+        registerFaultAction(FaultClass.RESTART_ALL, this::crashManyAtOnce);
+        registerFaultAction(FaultClass.PARTITION, this::partition);
+        registerFaultAction(FaultClass.LINK_STALL, this::stallLinks);
+        registerFaultAction(
                 FaultClass.STREAM_BREAK,
-                v -> network.breakStream(v.position(), randomNode().position()));
-        action(FaultClass.PAUSE, v -> v.pause(skewedDuration(5_000)));
-        action(FaultClass.CLOCK, v -> v.jumpClock(skewedDuration(5_000)));
-        action(FaultClass.DISK_STALL, v -> v.stallDisk(skewedDuration(3_000)));
-        action(FaultClass.APPLY_STALL, v -> v.stallApply(skewedDuration(3_000)));
-        action(FaultClass.DISK_ERROR, this::failDisk);
-        action(FaultClass.BIT_FLIP, this::flipBits);
-        action(FaultClass.TRIM, v -> trim());
-        action(FaultClass.TRANSFER, v -> transferLeadership());
-        action(FaultClass.PRIORITY, v -> changePriority());
-        action(FaultClass.SNAPSHOT, this::trimAggressively);
-        action(FaultClass.BREAK_OFF, v -> v.losePowerSoon(40));
-        action(FaultClass.MEMBERSHIP, v -> changeMembership());
-        action(FaultClass.WIPE, this::wipe);
-        action(FaultClass.MISDIRECT, this::misplaceSectors);
-        action(FaultClass.ASYNC, v -> changeFlushMode());
-        action(FaultClass.DISK_FULL, v -> v.fillDisk(random.nextInt(40_000), skewedDuration(4_000)));
+                v -> network.breakStream(v.nodeIndex(), randomNode().nodeIndex()));
+        registerFaultAction(FaultClass.PAUSE, v -> v.pause(randomSkewedDuration(5_000)));
+        registerFaultAction(FaultClass.CLOCK, v -> v.jumpClock(randomSkewedDuration(5_000)));
+        registerFaultAction(FaultClass.DISK_STALL, v -> v.stallDisk(randomSkewedDuration(3_000)));
+        registerFaultAction(FaultClass.APPLY_STALL, v -> v.stallApply(randomSkewedDuration(3_000)));
+        registerFaultAction(FaultClass.DISK_ERROR, this::failDisk);
+        registerFaultAction(FaultClass.BIT_FLIP, this::flipBits);
+        registerFaultAction(FaultClass.TRIM, v -> trim());
+        registerFaultAction(FaultClass.TRANSFER, v -> transferLeadership());
+        registerFaultAction(FaultClass.PRIORITY, v -> changePriority());
+        registerFaultAction(FaultClass.SNAPSHOT, this::trimAggressively);
+        registerFaultAction(FaultClass.POWER_LOSS_IN_WRITE, v -> v.losePowerSoon(40));
+        registerFaultAction(FaultClass.MEMBERSHIP, v -> changeMembership());
+        registerFaultAction(FaultClass.WIPE, this::wipe);
+        registerFaultAction(FaultClass.MISDIRECT, this::misplaceSectors);
+        registerFaultAction(FaultClass.ASYNC, v -> changeFlushMode());
+        registerFaultAction(FaultClass.DISK_FULL, v -> v.fillDisk(random.nextInt(40_000), randomSkewedDuration(4_000)));
     }
 
     /** The kinds that strike; the others are in the network and the disk all the time. */
-    static FaultClass[] kinds() {
+    static FaultClass[] injectableFaultClasses() {
         return EnumSet.complementOf(EnumSet.of(
                         FaultClass.LOSS,
                         FaultClass.DUPLICATION,
                         FaultClass.READ_DELAY,
                         FaultClass.BACKFILL,
-                        FaultClass.GARBLE,
-                        FaultClass.REST,
+                        FaultClass.TRANSFER_CORRUPTION,
+                        FaultClass.IDLE_SLEEP,
                         FaultClass.DIRECT_IO))
                 .toArray(FaultClass[]::new);
     }
 
-    void action(FaultClass kind, Action action) {
+    void registerFaultAction(FaultClass kind, Action action) {
         if (simulation.parameters().hasFault(kind)) {
             faultClasses.add(kind);
             actions.put(kind, action);
@@ -112,7 +112,7 @@ final class Nemesis {
             if (!stopped) {
                 random = scheduleRandom.split();
                 int number = faultCount++;
-                if (enabledFaults.isEmpty() || enabledFaults.get().contains(number)) {
+                if (enabledFaultNumbers.isEmpty() || enabledFaultNumbers.get().contains(number)) {
                     inject(number);
                 }
                 scheduleNextFault();
@@ -128,7 +128,7 @@ final class Nemesis {
             simulation.statistics().countFault(kind);
             simulation
                     .trace()
-                    .add(victim.position(), "is struck", "number " + number + ", " + kind, faultClasses.indexOf(kind));
+                    .add(victim.nodeIndex(), "is struck", "number " + number + ", " + kind, faultClasses.indexOf(kind));
             action.inject(victim);
         }
     }
@@ -139,11 +139,11 @@ final class Nemesis {
     }
 
     private SimulatedNode randomNode() {
-        return simulation.nodes().get(random.nextInt(simulation.size()));
+        return simulation.nodes().get(random.nextInt(simulation.nodeCount()));
     }
 
     /** Mostly short, sometimes long. */
-    private long skewedDuration(long millisMax) {
+    private long randomSkewedDuration(long millisMax) {
         return random.nextLong(millisMax) * MILLI / (1 + random.nextInt(30)) + 1;
     }
 
@@ -171,7 +171,7 @@ final class Nemesis {
         long lacking = simulation.nodes().stream()
                 .filter(node -> node == victim || node.mayHaveLostEntries())
                 .count();
-        return lacking <= (simulation.size() - 1) / 2;
+        return lacking <= (simulation.nodeCount() - 1) / 2;
     }
 
     private void failDisk(SimulatedNode victim) {
@@ -201,8 +201,8 @@ final class Nemesis {
     }
 
     private void partition(SimulatedNode victim) {
-        int size = simulation.size();
-        int v = victim.position();
+        int size = simulation.nodeCount();
+        int v = victim.nodeIndex();
         boolean both = random.nextBoolean();
         switch (random.nextInt(5)) {
             case 0 -> {
@@ -242,7 +242,7 @@ final class Nemesis {
                     }
                 }
             }
-            default -> cutLink(v, randomNode().position(), both);
+            default -> cutLink(v, randomNode().nodeIndex(), both);
         }
         simulation.trace().add(-1, "cuts", "links", 5);
         events.schedule((200 + random.nextLong(3_000)) * MILLI, network::healAll);
@@ -256,13 +256,13 @@ final class Nemesis {
     }
 
     private void stallLinks(SimulatedNode victim) {
-        long span = skewedDuration(5_000);
-        for (int i = 0; i < simulation.size(); i++) {
+        long span = randomSkewedDuration(5_000);
+        for (int i = 0; i < simulation.nodeCount(); i++) {
             if (random.nextBoolean()) {
-                network.stall(victim.position(), i, span);
+                network.stall(victim.nodeIndex(), i, span);
             }
             if (random.nextBoolean()) {
-                network.stall(i, victim.position(), span);
+                network.stall(i, victim.nodeIndex(), span);
             }
         }
     }
@@ -282,7 +282,7 @@ final class Nemesis {
             simulation
                     .trace()
                     .add(
-                            victim.position(),
+                            victim.nodeIndex(),
                             "flips",
                             "a bit of " + file.getFileName() + " at byte " + position,
                             position);
@@ -311,7 +311,7 @@ final class Nemesis {
             simulation
                     .trace()
                     .add(
-                            victim.position(),
+                            victim.nodeIndex(),
                             "misplaces",
                             "what is written: it lands in " + to.getFileName() + ", sector " + toSector,
                             toSector);
@@ -320,7 +320,7 @@ final class Nemesis {
 
     /** Under the atlas: stores of a minority, always the same ones. */
     private boolean mayCorrupt(SimulatedNode victim) {
-        return victim.position() < simulation.parameters().corruptibleNodes
+        return victim.nodeIndex() < simulation.parameters().corruptibleNodes
                 && !victim.isWiped()
                 && (victim.mayBeCorrupt() || simulation.hasQuorumWithout(Optional.of(victim)));
     }
@@ -414,7 +414,7 @@ final class Nemesis {
                                     throw new Violation(
                                             "an operator's request to replica " + leader.id() + " failed", failure);
                                 }
-                                simulation.trace().add(leader.position(), "answers an operator:", result, 6);
+                                simulation.trace().add(leader.nodeIndex(), "answers an operator:", result, 6);
                             }));
                 }));
     }
@@ -430,7 +430,7 @@ final class Nemesis {
         for (int i = 0; i < times; i++) {
             events.schedule(random.nextLong(spanNanos), () -> {
                 for (SimulatedNode node : simulation.nodes()) {
-                    long upTo = Math.min(node.machine().appliedIndex(), node.neededFromIndex() - 1);
+                    long upTo = Math.min(node.machine().appliedIndex(), node.firstNeededIndex() - 1);
                     node.runInProcess(() -> node.replica().trim(upTo));
                 }
             });
@@ -443,7 +443,7 @@ final class Nemesis {
         for (SimulatedNode node : simulation.nodes()) {
             everywhere = Math.min(everywhere, node.durability().syncedIndex());
             everywhere = Math.min(everywhere, node.machine().durableAppliedIndex());
-            everywhere = Math.min(everywhere, node.neededFromIndex() - 1);
+            everywhere = Math.min(everywhere, node.firstNeededIndex() - 1);
         }
         for (long i = everywhere; i > 0; i--) {
             long index = i;

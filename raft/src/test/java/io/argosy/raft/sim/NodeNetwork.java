@@ -29,7 +29,7 @@ final class NodeNetwork {
     private final EventQueue events;
     private final SeedParameters parameters;
     private final SplittableRandom random;
-    private final int size;
+    private final int nodeCount;
     private final Link[][] links;
     private final @Nullable Transport[] transports;
     private long sessionCounter;
@@ -44,19 +44,19 @@ final class NodeNetwork {
         int incarnation;
     }
 
-    NodeNetwork(RaftSimulation simulation, SplittableRandom random, int size) {
+    NodeNetwork(RaftSimulation simulation, SplittableRandom random, int nodeCount) {
         this.simulation = simulation;
         this.events = simulation.events();
         this.parameters = simulation.parameters();
         this.random = random;
-        this.size = size;
-        this.links = new Link[size][size];
+        this.nodeCount = nodeCount;
+        this.links = new Link[nodeCount][nodeCount];
         for (Link[] row : links) {
-            for (int i = 0; i < size; i++) {
+            for (int i = 0; i < nodeCount; i++) {
                 row[i] = new Link();
             }
         }
-        this.transports = new Transport[size];
+        this.transports = new Transport[nodeCount];
     }
 
     PeerTransport transport(SimulatedNode node) {
@@ -72,11 +72,11 @@ final class NodeNetwork {
         }
         link.cut = true;
         // A connection needs both ways; each side notices in its own time.
-        breakLater(from, to);
-        breakLater(to, from);
+        scheduleStreamBreak(from, to);
+        scheduleStreamBreak(to, from);
     }
 
-    private void breakLater(int from, int to) {
+    private void scheduleStreamBreak(int from, int to) {
         if (random.nextBoolean()) {
             events.schedule(random.nextLong(3_000 * MILLI), () -> {
                 if (links[from][to].cut || links[to][from].cut) {
@@ -119,9 +119,9 @@ final class NodeNetwork {
     }
 
     void onNodeDied(SimulatedNode node) {
-        int dead = node.position();
+        int dead = node.nodeIndex();
         transports[dead] = null;
-        for (int other = 0; other < size; other++) {
+        for (int other = 0; other < nodeCount; other++) {
             links[dead][other].open = false;
             if (links[other][dead].open && transports[other] != null) {
                 int witness = other;
@@ -133,7 +133,7 @@ final class NodeNetwork {
                     if (transport != null && gone && !links[dead][witness].cut) {
                         breakStream(witness, dead);
                         if (!silent) {
-                            transport.notifyListener(l -> l.onPeerLost(node.id()));
+                            transport.notifyListener(l -> l.onPeerProcessDied(node.id()));
                         }
                     }
                 });
@@ -181,7 +181,7 @@ final class NodeNetwork {
         links[from][to].incarnation = peer.node.incarnation();
         simulation.trace().add(from, "opens", "stream to r" + (to + 1) + ", session " + (sessionCounter + 1), to);
         long session = ++sessionCounter;
-        transport.notifyListener(l -> l.onPeerReset(peer.node.id(), session));
+        transport.notifyListener(l -> l.onPeerStreamOpened(peer.node.id(), session));
     }
 
     // -------------------------------------------------------------------------------------------------- messages
@@ -189,8 +189,8 @@ final class NodeNetwork {
     private void send(SimulatedNode from, ReplicaId to, RaftMessage message) {
         simulation.checks().onSent(from, to, message);
         SimulatedNode receiver = simulation.node(to);
-        simulation.trace().add(from.position(), "sends", new SentMessage(to, message), hash(message) + to.value());
-        Link link = links[from.position()][receiver.position()];
+        simulation.trace().add(from.nodeIndex(), "sends", new SentMessage(to, message), hash(message) + to.value());
+        Link link = links[from.nodeIndex()][receiver.nodeIndex()];
         boolean onStream = message instanceof AppendRequest;
         if (onStream && !link.open) {
             return;
@@ -222,11 +222,11 @@ final class NodeNetwork {
             link.lastArrivalNanos = at;
         }
         events.schedule(at - events.nowNanos(), () -> {
-            Transport transport = transports[receiver.position()];
+            Transport transport = transports[receiver.nodeIndex()];
             boolean onStream = message instanceof AppendRequest;
             if (onStream && parameters.hasFault(FaultClass.ASYNC) && incarnation != receiver.incarnation()) {
                 if (link.incarnation == incarnation && transport != null) {
-                    breakStream(from.position(), receiver.position());
+                    breakStream(from.nodeIndex(), receiver.nodeIndex());
                 }
             } else if (transport != null && !link.cut) {
                 transport.notifyListener(l -> l.onMessage(from.id(), message));
@@ -241,7 +241,7 @@ final class NodeNetwork {
     private record SentMessage(ReplicaId to, RaftMessage message) {
         @Override
         public String toString() {
-            return "to " + TraceFormatter.replica(to) + ": " + TraceFormatter.of(message);
+            return "to " + TraceFormatter.formatReplica(to) + ": " + TraceFormatter.of(message);
         }
     }
 
@@ -261,7 +261,7 @@ final class NodeNetwork {
         private Optional<PeerListener> listener = Optional.empty();
         private boolean joined;
         private Optional<Membership> membership = Optional.empty();
-        private final boolean[] connecting = new boolean[size];
+        private final boolean[] connecting = new boolean[nodeCount];
 
         Transport(SimulatedNode node) {
             this.node = node;
@@ -270,7 +270,7 @@ final class NodeNetwork {
         @Override
         public void start(PeerListener peerListener) {
             listener = Optional.of(peerListener);
-            transports[node.position()] = this;
+            transports[node.nodeIndex()] = this;
         }
 
         /** As the process finds it: later if it is stopped. */
@@ -280,7 +280,7 @@ final class NodeNetwork {
 
         @Override
         public void send(ReplicaId to, RaftMessage message) {
-            if (transports[node.position()] == this) {
+            if (transports[node.nodeIndex()] == this) {
                 NodeNetwork.this.send(node, to, message);
             }
         }
@@ -290,9 +290,9 @@ final class NodeNetwork {
             joined = true;
             membership = Optional.of(inForce);
             for (RaftMember member : inForce.members()) {
-                int other = simulation.node(member.id()).position();
-                if (other != node.position() && !links[node.position()][other].open && !connecting[other]) {
-                    connectLater(node.position(), other);
+                int other = simulation.node(member.id()).nodeIndex();
+                if (other != node.nodeIndex() && !links[node.nodeIndex()][other].open && !connecting[other]) {
+                    connectLater(node.nodeIndex(), other);
                 }
             }
         }
@@ -308,8 +308,8 @@ final class NodeNetwork {
         }
 
         @Override
-        public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership membership) {
-            return sendRequest(peer, l -> l.adoptGroup(groupName, membership, 0));
+        public CompletableFuture<Void> requestPeerToJoinGroup(ReplicaId peer, String groupName, Membership membership) {
+            return sendRequest(peer, l -> l.onJoinGroupRequest(groupName, membership, 0));
         }
 
         @Override
@@ -318,16 +318,17 @@ final class NodeNetwork {
             return sendRequest(
                     peer,
                     l -> l.onBulkRequest(node.id(), request)
-                            .thenCompose(response -> transfer(simulation.node(peer), response)));
+                            .thenCompose(response -> deliverBulkResponse(simulation.node(peer), response)));
         }
 
-        private CompletableFuture<BulkTransferMessages.Response> transfer(
+        private CompletableFuture<BulkTransferMessages.Response> deliverBulkResponse(
                 SimulatedNode source, BulkTransferMessages.Response response) {
             if (response instanceof BulkTransferMessages.LogChunk part) {
                 simulation.checks().checkServedEntries(source, part);
             }
-            boolean garbled =
-                    parameters.hasFault(FaultClass.GARBLE) && simulation.isInjectingFaults() && random.nextInt(8) == 0;
+            boolean garbled = parameters.hasFault(FaultClass.TRANSFER_CORRUPTION)
+                    && simulation.isInjectingFaults()
+                    && random.nextInt(8) == 0;
             if (garbled) {
                 simulation.statistics().chunksCorrupted++;
             }
@@ -342,8 +343,8 @@ final class NodeNetwork {
         private <T> CompletableFuture<T> sendRequest(
                 ReplicaId peer, Function<PeerListener, CompletableFuture<T>> request) {
             CompletableFuture<T> response = new CompletableFuture<>();
-            int to = simulation.node(peer).position();
-            int from = node.position();
+            int to = simulation.node(peer).nodeIndex();
+            int from = node.nodeIndex();
             events.schedule(randomDelayNanos(), () -> {
                 Transport asked = transports[to];
                 if (asked != null && !links[from][to].cut) {
@@ -366,7 +367,7 @@ final class NodeNetwork {
 
         private <T> void onResponse(
                 int from, CompletableFuture<T> response, @Nullable T value, @Nullable Throwable failure) {
-            if (links[from][node.position()].cut) {
+            if (links[from][node.nodeIndex()].cut) {
                 return;
             }
             node.runInProcess(() -> {
@@ -386,8 +387,8 @@ final class NodeNetwork {
 
         @Override
         public void close() {
-            if (transports[node.position()] == this) {
-                transports[node.position()] = null;
+            if (transports[node.nodeIndex()] == this) {
+                transports[node.nodeIndex()] = null;
             }
         }
     }

@@ -13,16 +13,16 @@ import java.util.stream.Collectors;
  *
  * @param excludedFaults kinds of faults that are left out
  * @param voters size of the group at bootstrap
- * @param seconds virtual seconds of fault injection
- * @param rate requests per second
+ * @param durationSeconds virtual seconds of fault injection
+ * @param requestsPerSecond requests per second
  * @param faultNumbers numbers of the nemesis's strikes that happen, the others don't; empty for all
  */
 public record Plan(
         long seed,
         Set<FaultClass> excludedFaults,
         OptionalInt voters,
-        OptionalInt seconds,
-        OptionalInt rate,
+        OptionalInt durationSeconds,
+        OptionalInt requestsPerSecond,
         Optional<Set<Integer>> faultNumbers) {
 
     public Plan {
@@ -42,27 +42,27 @@ public record Plan(
     }
 
     Plan withSeed(long other) {
-        return new Plan(other, excludedFaults, voters, seconds, rate, faultNumbers);
+        return new Plan(other, excludedFaults, voters, durationSeconds, requestsPerSecond, faultNumbers);
     }
 
     Plan withoutFaults(Set<FaultClass> kinds) {
-        return new Plan(seed, kinds, voters, seconds, rate, faultNumbers);
+        return new Plan(seed, kinds, voters, durationSeconds, requestsPerSecond, faultNumbers);
     }
 
     Plan withVoters(int count) {
-        return new Plan(seed, excludedFaults, OptionalInt.of(count), seconds, rate, faultNumbers);
+        return new Plan(seed, excludedFaults, OptionalInt.of(count), durationSeconds, requestsPerSecond, faultNumbers);
     }
 
     Plan withSeconds(int virtualSeconds) {
-        return new Plan(seed, excludedFaults, voters, OptionalInt.of(virtualSeconds), rate, faultNumbers);
+        return new Plan(seed, excludedFaults, voters, OptionalInt.of(virtualSeconds), requestsPerSecond, faultNumbers);
     }
 
     Plan withRate(int requestsPerSecond) {
-        return new Plan(seed, excludedFaults, voters, seconds, OptionalInt.of(requestsPerSecond), faultNumbers);
+        return new Plan(seed, excludedFaults, voters, durationSeconds, OptionalInt.of(requestsPerSecond), faultNumbers);
     }
 
     Plan withFaultNumbers(Set<Integer> numbers) {
-        return new Plan(seed, excludedFaults, voters, seconds, rate, Optional.of(numbers));
+        return new Plan(seed, excludedFaults, voters, durationSeconds, requestsPerSecond, Optional.of(numbers));
     }
 
     /** A shape that has a name: five, a group to compare the speed of the simulator with. */
@@ -114,20 +114,20 @@ public record Plan(
     }
 
     /** The options that make this plan. */
-    String asOptions() {
-        return "--seed " + seed + overrideOptions();
+    String toCommandLineOptions() {
+        return "--seed " + seed + formatOverrideOptions();
     }
 
     /** The options that make it from its seed. */
-    String overrideOptions() {
+    String formatOverrideOptions() {
         StringBuilder out = new StringBuilder();
         if (!excludedFaults.isEmpty()) {
             out.append(" --without ")
                     .append(excludedFaults.stream().map(FaultClass::name).collect(Collectors.joining(",")));
         }
         voters.ifPresent(count -> out.append(" --voters ").append(count));
-        seconds.ifPresent(count -> out.append(" --seconds ").append(count));
-        rate.ifPresent(count -> out.append(" --rate ").append(count));
+        durationSeconds.ifPresent(count -> out.append(" --seconds ").append(count));
+        requestsPerSecond.ifPresent(count -> out.append(" --rate ").append(count));
         faultNumbers.ifPresent(numbers -> out.append(" --strikes ")
                 .append(
                         numbers.isEmpty()

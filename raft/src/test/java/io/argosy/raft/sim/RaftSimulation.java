@@ -30,13 +30,13 @@ public final class RaftSimulation {
 
     private static final long MILLI = SeedParameters.MILLI;
     /** 20 longest election timeouts, and time to repair streams and logs. */
-    private static final long RECOVERY_NANOS = 30_000 * MILLI;
+    private static final long RECOVERY_TIMEOUT_NANOS = 30_000 * MILLI;
     /** Files of the log are fetched one after the other, slowly, and peers that don't answer are asked again. */
-    private static final long REPAIR_NANOS = 120_000 * MILLI;
+    private static final long REPAIR_TIMEOUT_NANOS = 120_000 * MILLI;
     /** A replica that has applied no entry for this long at the end of a run is stuck. */
     private static final long TIMEOUT_NANOS = 10_000 * MILLI;
 
-    private static final int TIMEOUT_MAX = 60;
+    private static final int TIMEOUT_EXTENSIONS_MAX = 60;
     private static final long POLL_NANOS = 10 * MILLI;
 
     private final long seed;
@@ -64,16 +64,16 @@ public final class RaftSimulation {
         // A seed and its neighbour must have nothing in common.
         this.random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 0x632BE59BD9B4E019L);
         this.parameters = draw.apply(random.split());
-        this.trace = new Trace(events, size());
+        this.trace = new Trace(events, nodeCount());
         this.checks = new Checks(this);
         this.states = new StateHashChecker(this);
-        this.network = new NodeNetwork(this, random.split(), size());
+        this.network = new NodeNetwork(this, random.split(), nodeCount());
         this.clients = new Clients(this, random.split(), workload);
         Map<ReplicaId, InetSocketAddress> peers = new TreeMap<>();
         for (int i = 0; i < parameters.voters; i++) {
             peers.put(new ReplicaId(i + 1), InetSocketAddress.createUnresolved("replica", 1 + i));
         }
-        for (int i = 0; i < size(); i++) {
+        for (int i = 0; i < nodeCount(); i++) {
             ReplicaId id = new ReplicaId(i + 1);
             Map<ReplicaId, InetSocketAddress> known = new TreeMap<>(peers);
             known.put(id, InetSocketAddress.createUnresolved("replica", id.value()));
@@ -127,7 +127,7 @@ public final class RaftSimulation {
         injectingFaults = true;
         runFor(parameters.virtualNanos);
         recover();
-        drain();
+        runFinalChecks();
         statistics.seeds = 1;
         statistics.virtualNanos = events.nowNanos();
         statistics.events = events.executedCount();
@@ -159,7 +159,7 @@ public final class RaftSimulation {
             // No progress is right here: which entries were acknowledged can't be known any more. The rules are still
             // checked.
             clients.stop();
-            runFor(RECOVERY_NANOS / 10);
+            runFor(RECOVERY_TIMEOUT_NANOS / 10);
             statistics.runsWithoutQuorum++;
             return;
         }
@@ -179,7 +179,7 @@ public final class RaftSimulation {
         runWhileProgressing(
                 "a replica leads and commits",
                 () -> anyLeader().isPresent() && checks.committedIndex() > before + 3,
-                RECOVERY_NANOS,
+                RECOVERY_TIMEOUT_NANOS,
                 new CopiesOfOneLeader());
     }
 
@@ -187,7 +187,7 @@ public final class RaftSimulation {
         runWhileProgressing(
                 "all replicas applied everything and are whole",
                 this::hasConverged,
-                REPAIR_NANOS - TIMEOUT_NANOS,
+                REPAIR_TIMEOUT_NANOS - TIMEOUT_NANOS,
                 this::minAppliedIndex);
     }
 
@@ -198,15 +198,15 @@ public final class RaftSimulation {
      * has.
      */
     private void runWhileProgressing(String goal, BooleanSupplier reached, long nanosMax, LongSupplier progress) {
-        boolean done = reachesInTime(reached, nanosMax, POLL_NANOS);
+        boolean done = tryRunUntil(reached, nanosMax, POLL_NANOS);
         long before = -1;
-        for (int i = 0; !done && i < TIMEOUT_MAX; i++) {
+        for (int i = 0; !done && i < TIMEOUT_EXTENSIONS_MAX; i++) {
             long now = progress.getAsLong();
             if (now <= before) {
                 break;
             }
             before = now;
-            done = reachesInTime(reached, TIMEOUT_NANOS, POLL_NANOS);
+            done = tryRunUntil(reached, TIMEOUT_NANOS, POLL_NANOS);
         }
         if (!done) {
             throw timeoutViolation(goal);
@@ -233,7 +233,7 @@ public final class RaftSimulation {
 
     private long minAppliedIndex() {
         return nodes.stream()
-                .filter(node -> !node.broken() && isMember(node))
+                .filter(node -> !node.unableToStart() && isMember(node))
                 .mapToLong(SimulatedNode::appliedIndex)
                 .min()
                 .orElse(0);
@@ -242,7 +242,7 @@ public final class RaftSimulation {
     /** R32, D2: also those whose disks were damaged, unless they don't know their vote or their name any more. */
     private boolean hasConverged() {
         for (SimulatedNode node : nodes) {
-            boolean settled = node.broken()
+            boolean settled = node.unableToStart()
                     || !isMember(node)
                     || (node.isUp()
                             && node.core().commitIndex() >= checks.committedIndex()
@@ -255,14 +255,14 @@ public final class RaftSimulation {
         return true;
     }
 
-    private void drain() {
+    private void runFinalChecks() {
         if (statistics.runsWithoutQuorum > 0) {
             return;
         }
         for (SimulatedNode node : nodes) {
             if (node.isUp() && isMember(node)) {
-                node.compareLog();
-                states.compareNow(node);
+                node.verifyCommittedLog();
+                states.compareHashWithOtherNodes(node);
                 checks.require(
                         node.appliedIndex() >= clients.acknowledgedIndex(),
                         node,
@@ -292,12 +292,12 @@ public final class RaftSimulation {
 
     /** @param pollNanos at most so often; 0 for after each event */
     void runUntil(String goal, BooleanSupplier reached, long nanosMax, long pollNanos) {
-        if (!reachesInTime(reached, nanosMax, pollNanos)) {
+        if (!tryRunUntil(reached, nanosMax, pollNanos)) {
             throw timeoutViolation(goal);
         }
     }
 
-    private boolean reachesInTime(BooleanSupplier reached, long nanosMax, long pollNanos) {
+    private boolean tryRunUntil(BooleanSupplier reached, long nanosMax, long pollNanos) {
         long until = events.nowNanos() + nanosMax;
         long nextPoll = events.nowNanos();
         while (true) {
@@ -319,11 +319,11 @@ public final class RaftSimulation {
 
     /** Whether the power goes right here; asked where only seeds that have it may draw. */
     boolean shouldLosePower(SplittableRandom random, int oneIn) {
-        return injectingFaults && parameters.hasFault(FaultClass.BREAK_OFF) && random.nextInt(oneIn) == 0;
+        return injectingFaults && parameters.hasFault(FaultClass.POWER_LOSS_IN_WRITE) && random.nextInt(oneIn) == 0;
     }
 
     void restartLater(SimulatedNode node) {
-        events.schedule(1 + random.nextLong(2 * parameters.downMeanNanos), node::start);
+        events.schedule(1 + random.nextLong(2 * parameters.meanDowntimeNanos), node::start);
     }
 
     // ----------------------------------------------------------------------------------------------------- parts
@@ -374,13 +374,13 @@ public final class RaftSimulation {
     }
 
     /** Returns the number of machines, including non-members. */
-    int size() {
+    int nodeCount() {
         return parameters.voters + parameters.spareNodes;
     }
 
     /** The disk is replaced, or may be damaged in unknown places. */
-    private static boolean isLost(SimulatedNode node) {
-        return node.mayBeCorrupt() || node.isWiped() || node.broken();
+    private static boolean mayHaveLostData(SimulatedNode node) {
+        return node.mayBeCorrupt() || node.isWiped() || node.unableToStart();
     }
 
     /** Whether every membership that may be in force keeps a majority of whole disks without this one. */
@@ -403,13 +403,14 @@ public final class RaftSimulation {
                 .allMatch(membership -> hasIntactMajority(membership, Optional.empty())
                         || membership.voters().stream()
                                 .map(member -> node(member.id()))
-                                .noneMatch(node -> node.corruptible() || node.isWiped() || node.broken()));
+                                .noneMatch(node -> node.corruptible() || node.isWiped() || node.unableToStart()));
     }
 
     boolean hasIntactMajority(Membership membership, Optional<SimulatedNode> victim) {
         long whole = membership.voters().stream()
                 .map(member -> node(member.id()))
-                .filter(node -> !isLost(node) && victim.filter(node::equals).isEmpty())
+                .filter(node ->
+                        !mayHaveLostData(node) && victim.filter(node::equals).isEmpty())
                 .count();
         return whole >= membership.majority();
     }
@@ -431,12 +432,12 @@ public final class RaftSimulation {
         return node;
     }
 
-    boolean hasBrokenMember() {
-        return nodes.stream().anyMatch(node -> node.broken() && isMember(node));
+    boolean hasMemberUnableToStart() {
+        return nodes.stream().anyMatch(node -> node.unableToStart() && isMember(node));
     }
 
     /** From here on the log can be repaired at a node: there is another one that has it. */
-    long repairableFrom(SimulatedNode node) {
+    long firstRepairableIndex(SimulatedNode node) {
         long first = Long.MAX_VALUE;
         for (SimulatedNode other : nodes) {
             if (other != node && other.isUp() && isMember(other)) {

@@ -63,7 +63,7 @@ final class ReplicationRate {
         for (int a = 0; a < 3; a++) {
             for (int b = 0; b < 3; b++) {
                 if (a != b) {
-                    cores[a].onPeerReset(voters.get(b).id(), a * 10L + b);
+                    cores[a].onPeerStreamOpened(voters.get(b).id(), a * 10L + b);
                 }
             }
         }

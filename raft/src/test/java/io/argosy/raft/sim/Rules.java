@@ -167,18 +167,18 @@ final class Rules {
 
         LeaderOnlyAppends(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.leaderTerms = new long[simulation.size()];
-            this.lastIndex = new long[simulation.size()];
+            this.leaderTerms = new long[simulation.nodeCount()];
+            this.lastIndex = new long[simulation.nodeCount()];
         }
 
         @Override
-        void started(SimulatedNode node) {
-            leaderTerms[node.position()] = 0;
+        void onStarted(SimulatedNode node) {
+            leaderTerms[node.nodeIndex()] = 0;
         }
 
         @Override
         void afterStep(SimulatedNode node) {
-            int i = node.position();
+            int i = node.nodeIndex();
             RaftCore core = node.core();
             long leading = core.role() == RaftRole.LEADER ? core.term() : 0;
             if (leading != 0 && leading == leaderTerms[i] && core.lastIndex() < lastIndex[i]) {
@@ -199,18 +199,18 @@ final class Rules {
         CommittedMeansDurableOnAMajority(RaftSimulation simulation, Checks checks) {
             this.simulation = simulation;
             this.checks = checks;
-            this.previousMemberships = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
+            this.previousMemberships = new ArrayList<>(Collections.nCopies(simulation.nodeCount(), Optional.empty()));
         }
 
         @Override
         void afterStep(SimulatedNode node) {
-            previousMemberships.set(node.position(), node.membership());
+            previousMemberships.set(node.nodeIndex(), node.membership());
         }
 
         @Override
         void onCommitted(SimulatedNode node, long index, long term) {
             Membership now = node.membership().orElseThrow();
-            Optional<Membership> earlier = previousMemberships.get(node.position());
+            Optional<Membership> earlier = previousMemberships.get(node.nodeIndex());
             boolean fine = countDurableCopies(now, index, term) >= now.majority()
                     || earlier.filter(m -> countDurableCopies(m, index, term) >= m.majority())
                             .isPresent();
@@ -284,18 +284,18 @@ final class Rules {
 
         TermAndCommitAreMonotonic(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.terms = new long[simulation.size()];
-            this.commitIndexes = new long[simulation.size()];
+            this.terms = new long[simulation.nodeCount()];
+            this.commitIndexes = new long[simulation.nodeCount()];
         }
 
         @Override
-        void started(SimulatedNode node) {
-            commitIndexes[node.position()] = 0;
+        void onStarted(SimulatedNode node) {
+            commitIndexes[node.nodeIndex()] = 0;
         }
 
         @Override
         void afterStep(SimulatedNode node) {
-            int i = node.position();
+            int i = node.nodeIndex();
             RaftCore core = node.core();
             if (core.term() < terms[i] && !node.corruptible()) {
                 // A crash may forget a term that was never on disk, but no other replica was told of it.
@@ -397,23 +397,23 @@ final class Rules {
 
         LeaderCommitsByItsOwnTerm(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.commitIndexes = new long[simulation.size()];
+            this.commitIndexes = new long[simulation.nodeCount()];
         }
 
         @Override
-        void started(SimulatedNode node) {
-            commitIndexes[node.position()] = node.core().commitIndex();
+        void onStarted(SimulatedNode node) {
+            commitIndexes[node.nodeIndex()] = node.core().commitIndex();
         }
 
         @Override
         void onElected(SimulatedNode node) {
             // The node may have committed entries as a follower in the same iteration.
-            commitIndexes[node.position()] = node.core().commitIndex();
+            commitIndexes[node.nodeIndex()] = node.core().commitIndex();
         }
 
         @Override
         void afterStep(SimulatedNode node) {
-            int i = node.position();
+            int i = node.nodeIndex();
             RaftCore core = node.core();
             if (core.commitIndex() > commitIndexes[i]) {
                 if (core.role() == RaftRole.LEADER && node.termAt(core.commitIndex()) != core.term()) {
@@ -487,27 +487,27 @@ final class Rules {
     /** E10: R49, R50. What a leader appends of its own accord differs by one voter from what is committed. */
     private static final class MembershipChangesOneByOne extends Check {
         private final Checks checks;
-        private final long[] indexes;
+        private final long[] lastMembershipIndexes;
         private final List<Optional<Membership>> lastMemberships;
 
         MembershipChangesOneByOne(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.indexes = new long[simulation.size()];
-            this.lastMemberships = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
+            this.lastMembershipIndexes = new long[simulation.nodeCount()];
+            this.lastMemberships = new ArrayList<>(Collections.nCopies(simulation.nodeCount(), Optional.empty()));
         }
 
         @Override
-        void started(SimulatedNode node) {
-            lastMemberships.set(node.position(), Optional.empty());
+        void onStarted(SimulatedNode node) {
+            lastMemberships.set(node.nodeIndex(), Optional.empty());
         }
 
         @Override
         void afterStep(SimulatedNode node) {
-            int i = node.position();
+            int i = node.nodeIndex();
             RaftCore core = node.core();
             Optional<IndexedMembership> now = core.membership();
             long index = now.map(IndexedMembership::index).orElse(0L);
-            if (index != indexes[i]
+            if (index != lastMembershipIndexes[i]
                     && lastMemberships.get(i).isPresent()
                     && core.role() == RaftRole.LEADER
                     && node.termAt(index) == core.term()) {
@@ -515,7 +515,7 @@ final class Rules {
                 if (node.termAt(commit) != core.term()) {
                     throw checks.violation(node, "E10 R49 changes the membership before an entry of its term stands");
                 }
-                if (indexes[i] > commit) {
+                if (lastMembershipIndexes[i] > commit) {
                     throw checks.violation(node, "E10 R50 changes the membership before the last change is committed");
                 }
                 if (countChangedVoters(
@@ -524,7 +524,7 @@ final class Rules {
                     throw checks.violation(node, "E10 R50 changes two voters at once");
                 }
             }
-            indexes[i] = index;
+            lastMembershipIndexes[i] = index;
             lastMemberships.set(i, now.map(IndexedMembership::membership));
         }
 
@@ -589,7 +589,7 @@ final class Rules {
         /** One instance for each distinct membership. Comparing all members after every event would be slow. */
         private final Map<Membership, Membership> internedMemberships = new HashMap<>();
 
-        private final IdentityHashMap<Membership, Membership> distinctByInstance = new IdentityHashMap<>();
+        private final IdentityHashMap<Membership, Membership> internedByIdentity = new IdentityHashMap<>();
 
         MembershipIsThatOfTheLog(Checks checks) {
             this.checks = checks;
@@ -603,12 +603,12 @@ final class Rules {
             }
             long index = Math.min(core.commitIndex(), core.durableIndex());
             Optional<IndexedMembership> committed = checks.membershipAt(index);
-            requireAtLeast(node, committed, core.membershipAt(index), "knows");
+            requireMembershipNotOlder(node, committed, core.membershipAt(index), "knows");
             if (!node.durability().isCorrupt()) {
                 List<IndexedMembership> onDisk = node.durability().memberships();
                 Optional<IndexedMembership> newest = newestUpTo(index, onDisk);
-                requireAtLeast(node, committed, newest, "stores");
-                requireAtLeast(
+                requireMembershipNotOlder(node, committed, newest, "stores");
+                requireMembershipNotOlder(
                         node,
                         newestUpTo(core.durableIndex(), onDisk),
                         core.membershipAt(core.durableIndex()),
@@ -626,11 +626,11 @@ final class Rules {
         }
 
         private Membership interned(IndexedMembership indexed) {
-            return distinctByInstance.computeIfAbsent(
+            return internedByIdentity.computeIfAbsent(
                     indexed.membership(), instance -> internedMemberships.computeIfAbsent(instance, first -> first));
         }
 
-        private void requireAtLeast(
+        private void requireMembershipNotOlder(
                 SimulatedNode node,
                 Optional<IndexedMembership> expected,
                 Optional<IndexedMembership> actual,

@@ -17,7 +17,7 @@ public final class RunStatistics {
     long elections;
     long entriesCommitted;
     long operations;
-    long operationsUnknown;
+    long operationsWithUnknownOutcome;
     long readsConfirmed;
     long logReads;
     long diskErrorsHit;
@@ -25,7 +25,7 @@ public final class RunStatistics {
     long snapshotsTaken;
     long snapshotsRestored;
     long filesRepaired;
-    long filesKept;
+    long spareSegmentsKept;
     long filesBackfilled;
     long chunksCorrupted;
     long membershipsCommitted;
@@ -47,7 +47,7 @@ public final class RunStatistics {
         elections += other.elections;
         entriesCommitted += other.entriesCommitted;
         operations += other.operations;
-        operationsUnknown += other.operationsUnknown;
+        operationsWithUnknownOutcome += other.operationsWithUnknownOutcome;
         readsConfirmed += other.readsConfirmed;
         logReads += other.logReads;
         diskErrorsHit += other.diskErrorsHit;
@@ -55,7 +55,7 @@ public final class RunStatistics {
         snapshotsTaken += other.snapshotsTaken;
         snapshotsRestored += other.snapshotsRestored;
         filesRepaired += other.filesRepaired;
-        filesKept += other.filesKept;
+        spareSegmentsKept += other.spareSegmentsKept;
         filesBackfilled += other.filesBackfilled;
         chunksCorrupted += other.chunksCorrupted;
         membershipsCommitted += other.membershipsCommitted;
@@ -82,7 +82,7 @@ public final class RunStatistics {
                 elections,
                 entriesCommitted,
                 operations,
-                operationsUnknown,
+                operationsWithUnknownOutcome,
                 readsConfirmed,
                 logReads,
                 diskErrorsHit,
@@ -90,7 +90,7 @@ public final class RunStatistics {
                 snapshotsTaken,
                 snapshotsRestored,
                 filesRepaired,
-                filesKept,
+                spareSegmentsKept,
                 filesBackfilled,
                 chunksCorrupted,
                 membershipsCommitted,

@@ -18,8 +18,8 @@ final class SeedParameters {
             FaultClass.PRIORITY,
             FaultClass.SNAPSHOT,
             FaultClass.BACKFILL,
-            FaultClass.BREAK_OFF,
-            FaultClass.GARBLE,
+            FaultClass.POWER_LOSS_IN_WRITE,
+            FaultClass.TRANSFER_CORRUPTION,
             FaultClass.MEMBERSHIP,
             FaultClass.WIPE,
             FaultClass.MISDIRECT,
@@ -42,9 +42,9 @@ final class SeedParameters {
 
     // Disk.
     final long fsyncMeanNanos;
-    final long maintainNanos;
-    final long flushMeanNanos;
-    final OptionalInt directBlockBytes;
+    final long maintenanceIntervalNanos;
+    final long meanStateFlushIntervalNanos;
+    final OptionalInt directIoBlockBytes;
 
     // Load.
     final int requestsPerSecond;
@@ -52,7 +52,7 @@ final class SeedParameters {
 
     // Faults.
     final long faultIntervalNanos;
-    final long downMeanNanos;
+    final long meanDowntimeNanos;
     final int corruptibleNodes;
     final double clockDriftMax;
 
@@ -70,7 +70,7 @@ final class SeedParameters {
                 faults.add(fault);
             }
         }
-        virtualNanos = plan.seconds().orElse(5 + random.nextInt(16)) * 1_000L * MILLI;
+        virtualNanos = plan.durationSeconds().orElse(5 + random.nextInt(16)) * 1_000L * MILLI;
 
         delayMinNanos = random.nextInt(3) == 0 ? random.nextLong(30 * MILLI) : random.nextLong(MILLI);
         delayMeanNanos = random.nextInt(3) == 0 ? random.nextLong(60 * MILLI) : 200_000 + random.nextLong(3 * MILLI);
@@ -81,14 +81,14 @@ final class SeedParameters {
         orderedDelivery = random.nextInt(3) == 0;
 
         fsyncMeanNanos = random.nextInt(3) == 0 ? 1 + random.nextLong(60 * MILLI) : 50_000 + random.nextLong(4 * MILLI);
-        maintainNanos = (5 + random.nextInt(200)) * MILLI;
-        flushMeanNanos = (50 + random.nextInt(3_000)) * MILLI;
+        maintenanceIntervalNanos = (5 + random.nextInt(200)) * MILLI;
+        meanStateFlushIntervalNanos = (50 + random.nextInt(3_000)) * MILLI;
 
-        requestsPerSecond = plan.rate().orElse(20 + random.nextInt(200));
+        requestsPerSecond = plan.requestsPerSecond().orElse(20 + random.nextInt(200));
         payloadBytesMax = random.nextInt(4) == 0 ? 4_000 : 200;
 
         faultIntervalNanos = (100 + random.nextInt(2_000)) * MILLI;
-        downMeanNanos = (50 + random.nextInt(2_000)) * MILLI;
+        meanDowntimeNanos = (50 + random.nextInt(2_000)) * MILLI;
         clockDriftMax = 0.01;
 
         boolean small = random.nextBoolean();
@@ -119,7 +119,7 @@ final class SeedParameters {
                 && voters > 2
                 && spareNodes == 0
                 && corruptibleNodes == 0
-                && !faults.contains(FaultClass.BREAK_OFF)
+                && !faults.contains(FaultClass.POWER_LOSS_IN_WRITE)
                 && !without.contains(FaultClass.ASYNC)) {
             faults.add(FaultClass.ASYNC);
         }
@@ -131,8 +131,8 @@ final class SeedParameters {
                 corruptibleNodes > 0
                         ? new RaftConfig.ScrubConfig(scrubInterval, 1 << 20)
                         : RaftConfig.ScrubConfig.NEVER);
-        if (random.nextInt(4) > 0 && !without.contains(FaultClass.REST)) {
-            faults.add(FaultClass.REST);
+        if (random.nextInt(4) > 0 && !without.contains(FaultClass.IDLE_SLEEP)) {
+            faults.add(FaultClass.IDLE_SLEEP);
         }
         // Small payloads fill few blocks, so more of the seeds with large payloads write directly.
         boolean large = payloadBytesMax > 1_000;
@@ -140,7 +140,7 @@ final class SeedParameters {
             faults.add(FaultClass.DIRECT_IO);
         }
         int blockBytes = large ? 1024 << random.nextInt(3) : 512 << random.nextInt(2);
-        directBlockBytes = hasFault(FaultClass.DIRECT_IO) ? OptionalInt.of(blockBytes) : OptionalInt.empty();
+        directIoBlockBytes = hasFault(FaultClass.DIRECT_IO) ? OptionalInt.of(blockBytes) : OptionalInt.empty();
     }
 
     /** No faults, a fast network and fast disks, for tests that inject their own faults. */
@@ -159,13 +159,13 @@ final class SeedParameters {
         duplicatePermille = 0;
         orderedDelivery = false;
         fsyncMeanNanos = MILLI;
-        maintainNanos = 20 * MILLI;
-        flushMeanNanos = 1_000 * MILLI;
+        maintenanceIntervalNanos = 20 * MILLI;
+        meanStateFlushIntervalNanos = 1_000 * MILLI;
         requestsPerSecond = 50;
         payloadBytesMax = 100;
-        directBlockBytes = OptionalInt.empty();
+        directIoBlockBytes = OptionalInt.empty();
         faultIntervalNanos = 1_000 * MILLI;
-        downMeanNanos = 1_000 * MILLI;
+        meanDowntimeNanos = 1_000 * MILLI;
         corruptibleNodes = 0;
         clockDriftMax = 0;
         limits = RaftConfig.ReplicationLimits.DEFAULT;
@@ -188,8 +188,8 @@ final class SeedParameters {
                 + delayMeanNanos / 1000
                 + "us loss=" + lossPermille + " dup=" + duplicatePermille + " inOrder=" + orderedDelivery + " fsync="
                 + fsyncMeanNanos / 1000 + "us rate=" + requestsPerSecond + " payload=" + payloadBytesMax + " strike="
-                + faultIntervalNanos / MILLI + "ms down=" + downMeanNanos / MILLI + "ms segment="
+                + faultIntervalNanos / MILLI + "ms down=" + meanDowntimeNanos / MILLI + "ms segment="
                 + storage.segmentBytes()
-                + " window=" + limits.windowBytes() + " seconds=" + virtualNanos / MILLI / 1000;
+                + " window=" + limits.inflightBytesMax() + " seconds=" + virtualNanos / MILLI / 1000;
     }
 }

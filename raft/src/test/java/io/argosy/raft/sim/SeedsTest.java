@@ -17,24 +17,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(ReplicaLogSilencer.class)
 class SeedsTest {
 
-    private static final long SEEDS = LongRun.ENABLED ? 100 : 8;
+    private static final long SEED_COUNT = LongRun.ENABLED ? 100 : 8;
 
     /** Among so many, each kind of fault happens. */
     private static final long FULL_COVERAGE_SEEDS = 100;
 
     /** A seed runs another history with what did not exist when it found something. */
-    private static final Set<FaultClass> LATER_ADDED_FAULTS = EnumSet.of(FaultClass.REST, FaultClass.DIRECT_IO);
+    private static final Set<FaultClass> FAULTS_EXCLUDED_FROM_OLD_SEEDS =
+            EnumSet.of(FaultClass.IDLE_SLEEP, FaultClass.DIRECT_IO);
 
     @Test
     void invariantsHoldUnderFaultsAndSeedsAreDeterministic() {
         long first = Long.getLong("argosy.firstSeed", 1);
-        long seeds = Long.getLong("sim.seeds", SEEDS);
+        long seeds = Long.getLong("sim.seeds", SEED_COUNT);
         RunStatistics sum = new RunStatistics();
         for (long seed = first; seed < first + seeds; seed++) {
-            RaftSimulation simulation = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
+            RaftSimulation simulation = assertSeedPasses(seed, EnumSet.noneOf(FaultClass.class));
             sum.add(simulation.statistics());
             if (seed % 4 == 0) {
-                RaftSimulation again = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
+                RaftSimulation again = assertSeedPasses(seed, EnumSet.noneOf(FaultClass.class));
                 assertThat(again.trace().hash())
                         .as("trace of seed %s", seed)
                         .isEqualTo(simulation.trace().hash());
@@ -45,14 +46,14 @@ class SeedsTest {
         if (seeds < FULL_COVERAGE_SEEDS) {
             return;
         }
-        assertThat(sum.faults).containsOnlyKeys(Nemesis.kinds());
+        assertThat(sum.faults).containsOnlyKeys(Nemesis.injectableFaultClasses());
         assertThat(sum.readsConfirmed).isGreaterThan(100);
         assertThat(sum.logReads).isGreaterThan(100);
         assertThat(sum.diskErrorsHit).isPositive();
         assertThat(sum.elections).isGreaterThan(100);
         assertThat(sum.snapshotsRestored).isPositive();
         assertThat(sum.filesRepaired).isPositive();
-        assertThat(sum.filesKept).isPositive();
+        assertThat(sum.spareSegmentsKept).isPositive();
         assertThat(sum.membershipsCommitted).isPositive();
         assertThat(sum.scrubsFinished).isPositive();
     }
@@ -64,7 +65,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {6, 45, 50, 73, 155})
     void entriesRecoveredAtLogOpenAreDurable(long seed) {
-        assertThatSampledSeed(seed);
+        assertSeedPassesIfSampled(seed);
     }
 
     /**
@@ -82,7 +83,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {11, 19, 371, 496, 3877, 222276, 222790, 300540, 602986, 627397})
     void laggingOrCorruptReplicaIsRepaired(long seed) {
-        assertThatSampledSeed(seed);
+        assertSeedPassesIfSampled(seed);
     }
 
     /**
@@ -96,7 +97,7 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {180, 232, 403, 748, 618903, 620213})
     void misplacedSectorsAreFoundAndRepairedWhileTheLogChanges(long seed) {
-        assertThatSampledSeed(seed);
+        assertSeedPassesIfSampled(seed);
     }
 
     /**
@@ -107,19 +108,19 @@ class SeedsTest {
     @ParameterizedTest
     @ValueSource(longs = {2344, 2581, 3439, 208397, 220205, 224284})
     void corruptionAtTheLogStartIsRepaired(long seed) {
-        assertThatSampledSeed(seed);
+        assertSeedPassesIfSampled(seed);
     }
 
     /** With 25% message loss and no voter to spare, no candidate ever got all responses in one election. */
     @Test
     void candidateRetriesLostVoteRequests() {
-        assertThatSeed(510082, LATER_ADDED_FAULTS);
+        assertSeedPasses(510082, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
     /** A leader died before its own removal was committed, and did not know at its start that it had been a voter. */
     @Test
     void selfRemovingLeaderCampaignsRegardlessOfCommitIndex() {
-        assertThatSeed(2002200, LATER_ADDED_FAULTS);
+        assertSeedPasses(2002200, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
     /**
@@ -128,7 +129,7 @@ class SeedsTest {
      */
     @Test
     void membershipRestoredByRepairTakesEffect() {
-        assertThatSeed(10019610, LATER_ADDED_FAULTS);
+        assertSeedPasses(10019610, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
     /**
@@ -137,25 +138,25 @@ class SeedsTest {
      */
     @Test
     void lostEntryThatConflictsWithTheLeaderIsReplaced() {
-        assertThatSeed(10108674, LATER_ADDED_FAULTS);
+        assertSeedPasses(10108674, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
     /** The known terms of corrupt entries were applied to their replacements when those were lost too. */
     @Test
     void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() {
-        assertThatSeed(10403952, LATER_ADDED_FAULTS);
+        assertSeedPasses(10403952, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
     /** The disk was full, and the index of a segment was missing. */
     @Test
     void replicaStartsOnAFullDisk() {
-        assertThatSeed(50006980, EnumSet.of(FaultClass.DIRECT_IO));
+        assertSeedPasses(50006980, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /** The file's index still named the places of a torn record's entries, where other entries were written later. */
     @Test
     void entryThatOverwritesATornWriteIsReadable() {
-        assertThatSeed(60054695, EnumSet.of(FaultClass.DIRECT_IO));
+        assertSeedPasses(60054695, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /**
@@ -164,34 +165,34 @@ class SeedsTest {
      */
     @Test
     void truncatedEntriesAreNoLongerVerified() {
-        assertThatSeed(100046050, EnumSet.of(FaultClass.DIRECT_IO));
+        assertSeedPasses(100046050, EnumSet.of(FaultClass.DIRECT_IO));
     }
 
     /** The simulator expected a lost entry back although it was never committed. */
     @Test
     void lostEntryOfUnknownTermIsReplacedByCommittedEntry() {
-        assertThatSeed(706776, LATER_ADDED_FAULTS);
+        assertSeedPasses(706776, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
     /** The simulator reported learners as stuck that got only a few entries a second at 25% message loss. */
     @Test
     void learnerOnASlowLinkEventuallyCatchesUp() {
-        RaftSimulation.of(Plan.of(3140691).withVoters(1).withoutFaults(LATER_ADDED_FAULTS), new Ledger())
+        RaftSimulation.of(Plan.of(3140691).withVoters(1).withoutFaults(FAULTS_EXCLUDED_FROM_OLD_SEEDS), new Ledger())
                 .run();
     }
 
     /** Failed once while whole replicas were new in the simulator. */
     @Test
-    void seed279Passes() {
-        assertThatSeed(279, LATER_ADDED_FAULTS);
+    void invariantsHoldForRegressionSeed279() {
+        assertSeedPasses(279, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
-    private static void assertThatSampledSeed(long seed) {
+    private static void assertSeedPassesIfSampled(long seed) {
         assumeTrue(CaseSampler.includes(seed, 4), LongRun.SKIP_REASON);
-        assertThatSeed(seed, LATER_ADDED_FAULTS);
+        assertSeedPasses(seed, FAULTS_EXCLUDED_FROM_OLD_SEEDS);
     }
 
-    private static RaftSimulation assertThatSeed(long seed, Set<FaultClass> without) {
+    private static RaftSimulation assertSeedPasses(long seed, Set<FaultClass> without) {
         RaftSimulation simulation = RaftSimulation.of(Plan.of(seed).withoutFaults(without), new Ledger());
         try {
             return simulation.run();

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 final class Shrinker {
 
     private static final int[] VOTER_COUNTS = {1, 2, 3, 4, 5, 6};
-    private static final int[] SECONDS = {1, 2, 3, 5, 8, 12};
-    private static final int[] RATES = {5, 20, 50};
+    private static final int[] CANDIDATE_DURATIONS_SECONDS = {1, 2, 3, 5, 8, 12};
+    private static final int[] CANDIDATE_REQUEST_RATES = {5, 20, 50};
 
     private final Supplier<Workload> workloads;
     private final int runsMax;
@@ -41,7 +41,7 @@ final class Shrinker {
     /** @throws IllegalArgumentException if the plan does not fail */
     ShrinkResult shrink(Plan failing) {
         if (!violatesSameRule(failing)) {
-            throw new IllegalArgumentException(failing.asOptions() + " does not fail");
+            throw new IllegalArgumentException(failing.toCommandLineOptions() + " does not fail");
         }
         int before;
         do {
@@ -112,7 +112,7 @@ final class Shrinker {
 
     private boolean reduceDuration() {
         long now = PlanRun.parametersOf(plan, workloads).virtualNanos / 1_000_000_000;
-        for (int fewer : SECONDS) {
+        for (int fewer : CANDIDATE_DURATIONS_SECONDS) {
             if (fewer < now && violatesSameRule(plan.withSeconds(fewer))) {
                 return true;
             }
@@ -122,7 +122,7 @@ final class Shrinker {
 
     private boolean reduceLoad() {
         int now = PlanRun.parametersOf(plan, workloads).requestsPerSecond;
-        for (int fewer : RATES) {
+        for (int fewer : CANDIDATE_REQUEST_RATES) {
             if (fewer < now && violatesSameRule(plan.withRate(fewer))) {
                 return true;
             }

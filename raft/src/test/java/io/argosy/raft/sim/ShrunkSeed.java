@@ -8,17 +8,17 @@ import java.util.Set;
 /**
  * A seed that fails, and what the shrinker makes of it.
  *
- * @param options replay it
+ * @param replayOptions replay it
  * @param replayedFailure what they say then
- * @param faultsLeft of those that the shrunk plan allows
+ * @param remainingFaultCount of those that the shrunk plan allows
  */
 public record ShrunkSeed(
         String violatedRule,
-        String options,
+        String replayOptions,
         String originalFailure,
         String shrunkFailure,
         String replayedFailure,
-        int faultsLeft) {
+        int remainingFaultCount) {
 
     private static final int FAULTS_MIN = 10;
 
@@ -26,7 +26,7 @@ public record ShrunkSeed(
      * The first seed from here on that fails after at least {@code FAULTS_MIN} strikes, some of which can be left out
      * and some not.
      */
-    public static ShrunkSeed firstOf(long firstSeed, int runsMax) {
+    public static ShrunkSeed shrinkFirstFailingSeed(long firstSeed, int runsMax) {
         for (long seed = firstSeed; ; seed++) {
             PlanRun attempt = PlanRun.execute(Plan.of(seed), Ledger::new);
             Optional<String> found = attempt.failure();
@@ -37,7 +37,7 @@ public record ShrunkSeed(
                     new Shrinker(Ledger::new, runsMax, Long.MAX_VALUE / 2).shrink(Plan.of(seed));
             Optional<Set<Integer>> strikes = smallest.plan().faultNumbers();
             if (strikes.isPresent()) {
-                String options = smallest.plan().asOptions();
+                String options = smallest.plan().toCommandLineOptions();
                 return new ShrunkSeed(
                         Shrinker.ruleOf(found.get()),
                         options,
@@ -58,8 +58,13 @@ public record ShrunkSeed(
         return plan;
     }
 
-    public List<String> texts() {
+    public List<String> fieldsAsStrings() {
         return List.of(
-                violatedRule, options, originalFailure, shrunkFailure, replayedFailure, String.valueOf(faultsLeft));
+                violatedRule,
+                replayOptions,
+                originalFailure,
+                shrunkFailure,
+                replayedFailure,
+                String.valueOf(remainingFaultCount));
     }
 }

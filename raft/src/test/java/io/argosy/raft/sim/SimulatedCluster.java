@@ -32,7 +32,7 @@ public final class SimulatedCluster {
     private Optional<Chaos> chaos = Optional.empty();
     private long fsyncNanos = 2 * MILLI;
     private long lastSession;
-    private long lastProposal;
+    private long lastProposalNumber;
     private long traceHash;
     private int transfersStarted;
     private final int initialVoters;
@@ -61,7 +61,7 @@ public final class SimulatedCluster {
     }
 
     /** As above, with replicas beside the voters that were adopted and not added yet. */
-    public static SimulatedCluster withSpares(int voters, int spares, long seed) {
+    public static SimulatedCluster withSpareReplicas(int voters, int spares, long seed) {
         return new SimulatedCluster(voters, spares, seed);
     }
 
@@ -126,10 +126,10 @@ public final class SimulatedCluster {
                     .orElse(replicas.get(random.nextInt(replicas.size())));
             int burst = random.nextInt(10) == 0 ? 1 + random.nextInt(40) : 1;
             for (int i = 0; i < burst; i++) {
-                target.propose(++lastProposal, random.nextInt(200));
+                target.propose(++lastProposalNumber, random.nextInt(200));
             }
             if (random.nextInt(3) == 0) {
-                target.read();
+                target.requestReadIndex();
             }
             withLoad(meanGapNanos);
         });
@@ -214,8 +214,8 @@ public final class SimulatedCluster {
         return invariants.committedMembership();
     }
 
-    public int membershipsCommitted() {
-        return invariants.membershipsCommitted();
+    public int committedMembershipCount() {
+        return invariants.committedMembershipCount();
     }
 
     public int transfersStarted() {
@@ -254,7 +254,7 @@ public final class SimulatedCluster {
                         now.voters().get(random.nextInt(now.voters().size())).id(), 90 + random.nextInt(20));
     }
 
-    void transferRandomly() {
+    void transferLeadershipRandomly() {
         anyLeader().ifPresent(leader -> {
             transfersStarted++;
             leader.transferLeadership(
@@ -279,7 +279,7 @@ public final class SimulatedCluster {
     /** @param noticed the others see the connections reset, and a new one refused */
     public void kill(SimulatedReplica victim, boolean noticed) {
         victim.crash();
-        trace(victim.position(), -1);
+        trace(victim.replicaIndex(), -1);
         if (!noticed) {
             return;
         }
@@ -287,8 +287,8 @@ public final class SimulatedCluster {
             if (other != victim) {
                 events.schedule(random.nextLong(5 * MILLI), () -> {
                     if (!victim.isUp()) {
-                        other.peerUnreachable(victim.id());
-                        other.peerLost(victim.id());
+                        other.onPeerUnreachable(victim.id());
+                        other.onPeerProcessDied(victim.id());
                     }
                 });
             }
@@ -303,8 +303,8 @@ public final class SimulatedCluster {
 
     public void isolate(SimulatedReplica victim) {
         for (SimulatedReplica other : replicas) {
-            network.cutLink(other.position(), victim.position());
-            network.cutLink(victim.position(), other.position());
+            network.cutLink(other.replicaIndex(), victim.replicaIndex());
+            network.cutLink(victim.replicaIndex(), other.replicaIndex());
         }
     }
 
@@ -315,7 +315,7 @@ public final class SimulatedCluster {
     /** The stream from one to the other breaks and comes back; old messages may still arrive. */
     void breakStream(SimulatedReplica from, SimulatedReplica to) {
         if (from != to) {
-            from.peerUnreachable(to.id());
+            from.onPeerUnreachable(to.id());
             openStream(from, to);
         }
     }
@@ -331,7 +331,7 @@ public final class SimulatedCluster {
 
     private void openStream(SimulatedReplica from, SimulatedReplica to) {
         long session = ++lastSession;
-        events.schedule(random.nextLong(20 * MILLI), () -> from.peerReset(to.id(), session));
+        events.schedule(random.nextLong(20 * MILLI), () -> from.onPeerStreamOpened(to.id(), session));
     }
 
     /** No voter may need what is trimmed (D11). */
@@ -370,12 +370,12 @@ public final class SimulatedCluster {
     void send(SimulatedReplica from, OutboundMessage outbound) {
         RaftMessage message = outbound.message();
         invariants.onSent(from, outbound.to(), message);
-        trace(from.position() * 31L + outbound.to().value(), message.term());
-        trace(message.getClass().getSimpleName().hashCode(), traceDetail(message));
+        trace(from.replicaIndex() * 31L + outbound.to().value(), message.term());
+        trace(message.getClass().getSimpleName().hashCode(), traceValueOf(message));
         network.send(from, replicas.get(outbound.to().value() - 1), message);
     }
 
-    private static long traceDetail(RaftMessage message) {
+    private static long traceValueOf(RaftMessage message) {
         if (message instanceof RaftMessage.AppendRequest m) {
             return m.prevIndex() * 31 + m.entries().size() + m.commitIndex();
         }
@@ -389,12 +389,12 @@ public final class SimulatedCluster {
         traceHash = (traceHash * 31 + what) * 31 + detail * 7 + events.nowNanos();
     }
 
-    String describeNow() {
+    String describeSeedAndTime() {
         return "seed " + seed + ", event " + events.executedCount() + ", " + nowMillis() + " ms";
     }
 
     private String describe() {
-        StringBuilder text = new StringBuilder(describeNow());
+        StringBuilder text = new StringBuilder(describeSeedAndTime());
         for (SimulatedReplica r : replicas) {
             text.append("\n  ").append(r.id()).append(' ');
             if (r.isUp()) {

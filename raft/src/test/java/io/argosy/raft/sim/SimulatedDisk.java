@@ -80,7 +80,7 @@ final class SimulatedDisk {
     }
 
     /** The state machine's checkpoint. */
-    void flushApplied(long index) {
+    void flushAppliedIndex(long index) {
         flushedAppliedIndex = index;
     }
 

@@ -9,16 +9,16 @@ final class SimulatedNetwork {
 
     /**
      * @param inOrder messages of one link arrive in the order in which they left, as streams have it
-     * @param slowRate share of messages that take {@code slowNanos} more
+     * @param slowMessageRate share of messages that take {@code slowMessageDelayNanos} more
      * @param packetLossRate share of packets below the streams that are lost: no message is, but each may be late
      */
     record Quality(
             boolean inOrder,
             double lossRate,
             double duplicateRate,
-            double slowRate,
+            double slowMessageRate,
             long delayNanos,
-            long slowNanos,
+            long slowMessageDelayNanos,
             double packetLossRate) {
         static final Quality GOOD = new Quality(true, 0, 0, 0, 200_000, 0, 0);
 
@@ -85,22 +85,22 @@ final class SimulatedNetwork {
     }
 
     void send(SimulatedReplica from, SimulatedReplica to, RaftMessage message) {
-        if (cutLinks[from.position()][to.position()] || random.nextDouble() < quality.lossRate()) {
+        if (cutLinks[from.replicaIndex()][to.replicaIndex()] || random.nextDouble() < quality.lossRate()) {
             return;
         }
         int copies = random.nextDouble() < quality.duplicateRate() ? 2 : 1;
         for (int i = 0; i < copies; i++) {
             long delayNanos = 50_000 + random.nextLong(quality.delayNanos()) + quality.randomDelayNanos(random);
-            if (random.nextDouble() < quality.slowRate()) {
-                delayNanos += quality.slowNanos();
+            if (random.nextDouble() < quality.slowMessageRate()) {
+                delayNanos += quality.slowMessageDelayNanos();
             }
             if (quality.inOrder()) {
-                long[] links = arrivalNanos[from.position()];
-                delayNanos = Math.max(delayNanos, links[to.position()] - events.nowNanos());
-                links[to.position()] = events.nowNanos() + delayNanos;
+                long[] links = arrivalNanos[from.replicaIndex()];
+                delayNanos = Math.max(delayNanos, links[to.replicaIndex()] - events.nowNanos());
+                links[to.replicaIndex()] = events.nowNanos() + delayNanos;
             }
             events.schedule(delayNanos, () -> {
-                if (!cutLinks[from.position()][to.position()]) {
+                if (!cutLinks[from.replicaIndex()][to.replicaIndex()]) {
                     to.receive(from.id(), message);
                 }
             });

@@ -37,12 +37,12 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedNode {
 
     private static final long MILLI = SeedParameters.MILLI;
-    private static final long REACTION_NANOS = 50_000;
+    private static final long WAKEUP_DELAY_NANOS_MAX = 50_000;
 
     private final RaftSimulation simulation;
     private final EventQueue events;
     private final SplittableRandom random;
-    private final int position;
+    private final int nodeIndex;
     private final RaftConfig config;
     private final Workload workload;
     private SimulatedStateMachine machine;
@@ -61,22 +61,22 @@ public final class SimulatedNode {
     private long diskStalledUntilNanos;
     private long applyStalledUntilNanos;
     private boolean corruptible;
-    private boolean broken;
+    private boolean unableToStart;
     private boolean errorInjected;
     private boolean diskFailed;
-    private boolean torn;
+    private boolean statePartiallyRestored;
     private long lastLeaderTerm;
 
     SimulatedNode(
-            RaftSimulation simulation, SplittableRandom random, int position, RaftConfig config, Workload workload) {
+            RaftSimulation simulation, SplittableRandom random, int nodeIndex, RaftConfig config, Workload workload) {
         this.simulation = simulation;
         this.events = simulation.events();
         this.random = random;
-        this.position = position;
+        this.nodeIndex = nodeIndex;
         this.config = config;
         this.workload = workload;
-        this.machine = workload.machine(position, new CurrentDisk(() -> this.disk));
-        this.disk = new FaultyDisk(random.split()).directWrites(simulation.parameters().directBlockBytes);
+        this.machine = workload.createStateMachine(nodeIndex, new CurrentDisk(() -> this.disk));
+        this.disk = new FaultyDisk(random.split()).enableDirectWrites(simulation.parameters().directIoBlockBytes);
         this.durability = new DurabilityRecorder(this, simulation.checks());
         this.clockOffsetNanos = random.nextLong(1L << 40) - (1L << 39);
         this.clockDrift = simulation.parameters().hasFault(FaultClass.CLOCK)
@@ -88,8 +88,8 @@ public final class SimulatedNode {
         return config.self();
     }
 
-    int position() {
-        return position;
+    int nodeIndex() {
+        return nodeIndex;
     }
 
     DurabilityRecorder durability() {
@@ -145,7 +145,7 @@ public final class SimulatedNode {
     }
 
     /** Its group may acknowledge before it syncs. */
-    boolean isAsync() {
+    boolean usesAsyncFlush() {
         return simulation.parameters().hasFault(FaultClass.ASYNC);
     }
 
@@ -155,7 +155,7 @@ public final class SimulatedNode {
 
     /** The log may be damaged: until it is repaired, it need not equal the others. */
     boolean mayBeCorrupt() {
-        return corruptible || durability.hasUncertainRanges();
+        return corruptible || durability.hasPossiblyTornRanges();
     }
 
     /** The disk was replaced: the group knows another store under this id. */
@@ -186,13 +186,13 @@ public final class SimulatedNode {
     /** An operator replaces the disk by an empty one. */
     void wipe() {
         crash("is wiped", false);
-        disk = new FaultyDisk(random.split()).directWrites(simulation.parameters().directBlockBytes);
+        disk = new FaultyDisk(random.split()).enableDirectWrites(simulation.parameters().directIoBlockBytes);
         replacedDisk = Optional.of(durability);
         durability = new DurabilityRecorder(this, simulation.checks());
-        machine = workload.machine(position, new CurrentDisk(() -> this.disk));
+        machine = workload.createStateMachine(nodeIndex, new CurrentDisk(() -> this.disk));
         membership = Optional.empty();
         storeUuid = Optional.empty();
-        torn = false;
+        statePartiallyRestored = false;
     }
 
     /** For a while no more than these bytes can be written. */
@@ -202,16 +202,16 @@ public final class SimulatedNode {
         simulation
                 .trace()
                 .add(
-                        position,
+                        nodeIndex,
                         "disk full",
                         "for " + spanNanos / MILLI + " ms, " + freeBytes + " bytes free",
                         spanNanos);
-        events.schedule(spanNanos, () -> disk.quota(Long.MAX_VALUE));
+        events.schedule(spanNanos, () -> disk.setQuota(Long.MAX_VALUE));
     }
 
     /** Returns whether the node correctly fails to start because its disk is corrupt. */
-    boolean broken() {
-        return broken;
+    boolean unableToStart() {
+        return unableToStart;
     }
 
     /** The last term that it led in this life. */
@@ -234,12 +234,12 @@ public final class SimulatedNode {
 
     // ------------------------------------------------------------------------------------------ life and death
 
-    private int processCount;
-    private int processCountAtScrub;
+    private int startCount;
+    private int startCountAtScrub;
     private long scrubsExpected;
 
     void start() {
-        if (process != null || broken) {
+        if (process != null || unableToStart) {
             return;
         }
         machine.restart();
@@ -247,11 +247,11 @@ public final class SimulatedNode {
         if (simulation.shouldLosePower(random, 12)) {
             disk.losePowerAt(1 + random.nextInt(25));
         }
-        NodeProcess begun = new NodeProcess(++processCount);
+        NodeProcess begun = new NodeProcess(++startCount);
         try {
-            DiskReplicaStore store =
-                    DiskReplicaStore.openWithoutThread(disk, directory(), config.storage(), this::uuid);
-            ReplicaStore watched = durability.verifyAndWrap(store, corruptible);
+            DiskReplicaStore store = DiskReplicaStore.openWithoutMaintenanceThread(
+                    disk, directory(), config.storage(), this::randomUuid);
+            ReplicaStore watched = durability.verifyAndWrapStore(store, corruptible);
             diskFailed = false;
             if (store.publishedSnapshot().isEmpty()) {
                 requireConsistentState(store.log().firstIndex());
@@ -264,20 +264,20 @@ public final class SimulatedNode {
                     watched,
                     begun,
                     simulation.network().transport(this),
-                    TestEnvironments.of(begun, random.split(), this::uuid, Thread::new, begun),
+                    TestEnvironments.of(begun, random.split(), this::randomUuid, Thread::new, begun),
                     begun.wakeCallbacks());
         } catch (CorruptStoreException e) {
             if (!corruptible) {
                 throw simulation.checks().violation(this, "R3 refuses to start: " + e.getMessage());
             }
-            broken = true;
-            simulation.trace().add(position, "refuses to start:", e, 1);
+            unableToStart = true;
+            simulation.trace().add(nodeIndex, "refuses to start:", e, 1);
             return;
         } catch (IOException e) {
             if (!disk.powerLost()) {
                 throw new Violation("starting replica " + id(), e);
             }
-            simulation.trace().add(position, "loses power", "while it starts", 3);
+            simulation.trace().add(nodeIndex, "loses power", "while it starts", 3);
             begun.ended = true;
             disk = disk.crash();
             simulation.restartLater(this);
@@ -293,18 +293,18 @@ public final class SimulatedNode {
         simulation
                 .trace()
                 .add(
-                        position,
+                        nodeIndex,
                         "starts",
                         "with entries up to " + durability.lastIndex() + ", "
                                 + TraceFormatter.of(durability.hardState()),
                         2);
-        simulation.checks().started(this);
+        simulation.checks().onStarted(this);
         begun.start();
     }
 
     /** R23, D11: what the log no longer has is in the state, and the state is whole. */
     private void requireConsistentState(long firstIndex) {
-        simulation.checks().require(!torn, this, "R24 starts with a state that was half restored");
+        simulation.checks().require(!statePartiallyRestored, this, "R24 starts with a state that was half restored");
         simulation
                 .checks()
                 .require(
@@ -316,10 +316,10 @@ public final class SimulatedNode {
     /** Power is lost in the middle of one of the next disk operations, whichever thread runs it. */
     void losePowerSoon(int operations) {
         disk.losePowerAt(1 + random.nextInt(operations));
-        simulation.trace().add(position, "loses power", "soon", 3);
+        simulation.trace().add(nodeIndex, "loses power", "soon", 3);
     }
 
-    private UUID uuid() {
+    private UUID randomUuid() {
         return new UUID(random.nextLong(), random.nextLong());
     }
 
@@ -344,7 +344,7 @@ public final class SimulatedNode {
         if (inTheMiddleOfAWrite) {
             dying.abortWrite(1 + random.nextInt(6));
         }
-        simulation.trace().add(position, how, "", 3);
+        simulation.trace().add(nodeIndex, how, "", 3);
         dying.ended = true;
         process = null;
         pausedUntilNanos = 0;
@@ -357,12 +357,12 @@ public final class SimulatedNode {
 
     void pause(long spanNanos) {
         pausedUntilNanos = Math.max(pausedUntilNanos, events.nowNanos() + spanNanos);
-        simulation.trace().add(position, "pauses", "for " + spanNanos / MILLI + " ms", spanNanos);
+        simulation.trace().add(nodeIndex, "pauses", "for " + spanNanos / MILLI + " ms", spanNanos);
     }
 
     void stallDisk(long spanNanos) {
         diskStalledUntilNanos = Math.max(diskStalledUntilNanos, events.nowNanos() + spanNanos);
-        simulation.trace().add(position, "disk hangs", "for " + spanNanos / MILLI + " ms", spanNanos);
+        simulation.trace().add(nodeIndex, "disk hangs", "for " + spanNanos / MILLI + " ms", spanNanos);
     }
 
     void stallApply(long spanNanos) {
@@ -371,7 +371,7 @@ public final class SimulatedNode {
 
     void jumpClock(long spanNanos) {
         clockOffsetNanos += spanNanos;
-        simulation.trace().add(position, "clock", "jumps " + spanNanos / MILLI + " ms", spanNanos);
+        simulation.trace().add(nodeIndex, "clock", "jumps " + spanNanos / MILLI + " ms", spanNanos);
     }
 
     /** In an asynchronous group: its log has an unknown end, or will have one after its next start. */
@@ -385,7 +385,7 @@ public final class SimulatedNode {
     void failDisk(int operations) {
         errorInjected = true;
         disk.failAt(1 + random.nextInt(operations));
-        simulation.trace().add(position, "disk errs", "soon", 4);
+        simulation.trace().add(nodeIndex, "disk errs", "soon", 4);
     }
 
     /** A pause ends by itself: what came meanwhile waits for its end, and must not be overtaken. */
@@ -394,7 +394,7 @@ public final class SimulatedNode {
         applyStalledUntilNanos = 0;
         disk.failAt(-disk.operationCount() - 1);
         disk.losePowerAt(-disk.operationCount() - 1);
-        disk.quota(Long.MAX_VALUE);
+        disk.setQuota(Long.MAX_VALUE);
     }
 
     /** Runs the action as the process of this moment would: later if it is stopped, never if it is dead by then. */
@@ -408,7 +408,7 @@ public final class SimulatedNode {
     @Override
     public String toString() {
         if (process == null) {
-            return id() + (broken ? " broken" : " down") + " synced=" + durability.syncedIndex();
+            return id() + (unableToStart ? " broken" : " down") + " synced=" + durability.syncedIndex();
         }
         RaftCore core = core();
         return id() + " " + core.role() + " term=" + core.term() + " last=" + core.lastIndex() + " durable="
@@ -422,10 +422,11 @@ public final class SimulatedNode {
     /** The process from start to death. */
     private final class NodeProcess implements FatalErrorHandler, StateMachine, LongSupplier {
         private final int number;
-        private final SteppedLane loop = new SteppedLane("loop", this::stepLoop, () -> true);
-        private final SteppedLane writer = new SteppedLane("log-writer", this::stepWriter, this::writerHasWork);
-        private final SteppedLane applier = new SteppedLane("applier", this::stepApplier, this::applierHasWork);
-        private final SteppedLane bulkLane = new SteppedLane("bulk", this::stepBulk, () -> true);
+        private final SimulatedWorker loop = new SimulatedWorker("loop", this::stepEventLoop, () -> true);
+        private final SimulatedWorker writer = new SimulatedWorker("log-writer", this::stepWriter, this::writerHasWork);
+        private final SimulatedWorker applier = new SimulatedWorker("applier", this::stepApplier, this::applierHasWork);
+        private final SimulatedWorker bulkTransferWorker =
+                new SimulatedWorker("bulk", this::stepBulkTransfer, () -> true);
         private @Nullable DiskReplicaStore store;
         private SteppedReplica replica;
         private boolean ended;
@@ -439,7 +440,8 @@ public final class SimulatedNode {
         }
 
         WakeCallbacks wakeCallbacks() {
-            return new WakeCallbacks(loop::wake, writer::wake, applier::wake, bulkLane::wake, this::read);
+            return new WakeCallbacks(
+                    loop::wake, writer::wake, applier::wake, bulkTransferWorker::wake, this::scheduleDiskRead);
         }
 
         void start() {
@@ -449,8 +451,8 @@ public final class SimulatedNode {
             loop.wake();
             writer.wake();
             applier.wake();
-            schedule(simulation.parameters().maintainNanos, this::runMaintenance);
-            schedule(random.nextLong(2 * simulation.parameters().flushMeanNanos), this::flush);
+            schedule(simulation.parameters().maintenanceIntervalNanos, this::runMaintenance);
+            schedule(random.nextLong(2 * simulation.parameters().meanStateFlushIntervalNanos), this::flushStateMachine);
             if (!simulation.parameters().isScrubEnabled()) {
                 schedule(
                         random.nextLong(1_000 * MILLI),
@@ -512,15 +514,15 @@ public final class SimulatedNode {
                         if (!errorInjected && !disk.powerLost()) {
                             throw new Violation("maintaining the store of replica " + id(), e);
                         }
-                        failed(FatalErrorHandler.EXIT_DISK_FAILED, e);
+                        onFatalError(FatalErrorHandler.EXIT_DISK_FAILED, e);
                     }
                 });
             }
-            schedule(simulation.parameters().maintainNanos, this::runMaintenance);
+            schedule(simulation.parameters().maintenanceIntervalNanos, this::runMaintenance);
         }
 
-        private void flush() {
-            if (isAsync()) {
+        private void flushStateMachine() {
+            if (usesAsyncFlush()) {
                 // The state must not be durable before the log.
                 runGuarded("flush", () -> {
                     replica.syncLog();
@@ -529,10 +531,10 @@ public final class SimulatedNode {
             if (!ended) {
                 machine.makeDurable();
             }
-            schedule(random.nextLong(2 * simulation.parameters().flushMeanNanos), this::flush);
+            schedule(random.nextLong(2 * simulation.parameters().meanStateFlushIntervalNanos), this::flushStateMachine);
         }
 
-        private void read(Runnable task) {
+        private void scheduleDiskRead(Runnable task) {
             long delay = simulation.parameters().hasFault(FaultClass.READ_DELAY)
                     ? random.nextLong(50 * MILLI)
                     : random.nextLong(MILLI);
@@ -543,12 +545,14 @@ public final class SimulatedNode {
                     }));
         }
 
-        private long stepLoop() {
-            long wait = replica.stepLoop(simulation.parameters().hasFault(FaultClass.REST));
+        private long stepEventLoop() {
+            long wait = replica.stepEventLoop(simulation.parameters().hasFault(FaultClass.IDLE_SLEEP));
             if (!ended) {
                 RaftCore core = replica.core();
                 membership = core.membership().map(IndexedMembership::membership);
-                simulation.trace().addToHash(position + (core.role() == RaftRole.LEADER ? 10 : 0) + core.term() * 100L);
+                simulation
+                        .trace()
+                        .addToHash(nodeIndex + (core.role() == RaftRole.LEADER ? 10 : 0) + core.term() * 100L);
                 simulation.trace().addToHash(core.lastIndex() << 40 ^ core.durableIndex() << 20 ^ core.commitIndex());
                 simulation.checks().afterStep(SimulatedNode.this);
             }
@@ -579,8 +583,8 @@ public final class SimulatedNode {
             return replica.applierHasWork();
         }
 
-        private long stepBulk() {
-            return replica.stepBulk();
+        private long stepBulkTransfer() {
+            return replica.stepBulkTransfer();
         }
 
         private long stepApplier() {
@@ -594,7 +598,7 @@ public final class SimulatedNode {
                 try {
                     replica.performWrites();
                 } catch (RuntimeException e) {
-                    simulation.trace().add(position, "broke off", "after " + operations + " operations", operations);
+                    simulation.trace().add(nodeIndex, "broke off", "after " + operations + " operations", operations);
                 }
             }
         }
@@ -608,7 +612,7 @@ public final class SimulatedNode {
         }
 
         @Override
-        public void failed(int exitCode, Throwable cause) {
+        public void onFatalError(int exitCode, Throwable cause) {
             if (ended) {
                 return;
             }
@@ -642,15 +646,15 @@ public final class SimulatedNode {
                 simulation.checks().onApplied(SimulatedNode.this, entry);
             }
             machine.apply(entries);
-            simulation.states().compare(SimulatedNode.this);
+            simulation.states().compareHashIfSampled(SimulatedNode.this);
         }
 
         @Override
         public long snapshot(Path toDirectory) throws IOException {
             long index = machine.snapshot(toDirectory);
             simulation.statistics().snapshotsTaken++;
-            simulation.states().compareNow(SimulatedNode.this);
-            simulation.trace().add(position, "snapshot", "up to entry " + index, index);
+            simulation.states().compareHashWithOtherNodes(SimulatedNode.this);
+            simulation.trace().add(nodeIndex, "snapshot", "up to entry " + index, index);
             return index;
         }
 
@@ -659,17 +663,17 @@ public final class SimulatedNode {
         public void restore(Path fromDirectory) throws IOException {
             boolean dies = simulation.shouldLosePower(random, 4);
             if (dies && random.nextBoolean()) {
-                torn = true;
+                statePartiallyRestored = true;
                 throw crashDuringRestore();
             }
             machine.restore(fromDirectory);
-            torn = false;
+            statePartiallyRestored = false;
             simulation.statistics().snapshotsRestored++;
-            simulation.states().compareNow(SimulatedNode.this);
+            simulation.states().compareHashWithOtherNodes(SimulatedNode.this);
             simulation
                     .trace()
                     .add(
-                            position,
+                            nodeIndex,
                             "restores",
                             "the state up to entry " + machine.appliedIndex(),
                             machine.appliedIndex());
@@ -688,17 +692,17 @@ public final class SimulatedNode {
 
         @Override
         public long firstNeededIndex() {
-            return SimulatedNode.this.neededFromIndex();
+            return SimulatedNode.this.firstNeededIndex();
         }
 
         @Override
-        public void roleChanged(RoleChange change) {
-            simulation.trace().add(position, "becomes", change, change.term());
-            machine.roleChanged(change);
+        public void onRoleChanged(RoleChange change) {
+            simulation.trace().add(nodeIndex, "becomes", change, change.term());
+            machine.onRoleChanged(change);
         }
 
         /** One worker on virtual time. At most one of its scheduled events is valid. */
-        private final class SteppedLane {
+        private final class SimulatedWorker {
             private final String name;
             private final LongSupplier step;
             private final BooleanSupplier hasWork;
@@ -706,7 +710,7 @@ public final class SimulatedNode {
             /** Waits for the disk, or a fault has stopped it: new work does not wake it. */
             private boolean busy;
 
-            SteppedLane(String name, LongSupplier step, BooleanSupplier hasWork) {
+            SimulatedWorker(String name, LongSupplier step, BooleanSupplier hasWork) {
                 this.name = name;
                 this.step = step;
                 this.hasWork = hasWork;
@@ -714,7 +718,7 @@ public final class SimulatedNode {
 
             void wake() {
                 if (!busy) {
-                    schedule(events.nowNanos() + 1 + random.nextLong(REACTION_NANOS));
+                    schedule(events.nowNanos() + 1 + random.nextLong(WAKEUP_DELAY_NANOS_MAX));
                 }
             }
 
@@ -748,7 +752,7 @@ public final class SimulatedNode {
                     replica.fail(name, e);
                     return;
                 }
-                if (wait != SteppedReplica.ENDED && !ended) {
+                if (wait != SteppedReplica.WORKER_STOPPED && !ended) {
                     busy = (writing && this == writer)
                             || (this == applier && applyStalledUntilNanos > events.nowNanos());
                     schedule(events.nowNanos() + Math.max(wait, 1 + random.nextLong(10_000)));
@@ -761,28 +765,28 @@ public final class SimulatedNode {
     void expectScrubbing() {
         // A scrub may be in progress, so only the next one is sure to read everything.
         scrubsExpected = process == null ? 1 : replica().scrubStatus().completedPasses() + 2;
-        processCountAtScrub = processCount;
+        startCountAtScrub = startCount;
     }
 
     private boolean isScrubbed() {
         ScrubStatus status = replica().scrubStatus();
         return !simulation.parameters().isScrubEnabled()
-                || (status.completedPasses() >= (processCount == processCountAtScrub ? scrubsExpected : 1)
-                        && status.openIssues().stream().allMatch(this::isInADamagedFile));
+                || (status.completedPasses() >= (startCount == startCountAtScrub ? scrubsExpected : 1)
+                        && status.openIssues().stream().allMatch(this::isInCorruptFile));
     }
 
     /**
-     * Damaged entries are judged by {@link #isUncorrupted}. Those that all others have trimmed stay until they are
+     * Damaged entries are judged by {@link #hasNoRepairableCorruption}. Those that all others have trimmed stay until they are
      * trimmed here as well, and until then their file can't be rewritten, whatever else it has lost.
      */
-    private boolean isInADamagedFile(String open) {
+    private boolean isInCorruptFile(String open) {
         return replica().status().corruptRanges().stream().anyMatch(damage -> open.startsWith(damage.file() + ": "));
     }
 
     /** Nothing is damaged or missing here. */
     boolean isIntact() {
         RaftStatus status = replica().status();
-        return !status.backfilling() && isScrubbed() && isUncorrupted();
+        return !status.backfilling() && isScrubbed() && hasNoRepairableCorruption();
     }
 
     /** R32: all damage was found and repaired, so the next start finds none. */
@@ -791,23 +795,26 @@ public final class SimulatedNode {
             kill();
             start();
             simulation.checks().require(process != null, this, "R32 was scrubbed and does not start");
-            simulation.checks().require(isUncorrupted(), this, "R32 was scrubbed and is damaged when it starts");
+            simulation
+                    .checks()
+                    .require(hasNoRepairableCorruption(), this, "R32 was scrubbed and is damaged when it starts");
         }
     }
 
-    private boolean isUncorrupted() {
-        return replica().status().corruptRanges().stream().allMatch(damage -> damage.toIndex() < comparableFrom());
+    private boolean hasNoRepairableCorruption() {
+        return replica().status().corruptRanges().stream()
+                .allMatch(damage -> damage.toIndex() < firstIndexHeldByPeers());
     }
 
     /**
      * From this index on other replicas hold the log. If a file has also lost earlier entries, it is not repaired while
      * a member is down that may have them: until an operator removes that member, no entry is left out.
      */
-    private long comparableFrom() {
-        long from = simulation.repairableFrom(this);
+    private long firstIndexHeldByPeers() {
+        long from = simulation.firstRepairableIndex(this);
         List<CorruptRange> corruptRanges = replica().status().corruptRanges();
         Set<String> waiting = corruptRanges.stream()
-                .filter(d -> simulation.hasBrokenMember() && d.fromIndex() < from)
+                .filter(d -> simulation.hasMemberUnableToStart() && d.fromIndex() < from)
                 .map(CorruptRange::file)
                 .collect(Collectors.toSet());
         return corruptRanges.stream()
@@ -817,8 +824,8 @@ public final class SimulatedNode {
     }
 
     /** Reads all of the log that is committed and that others have: it must be there, and be the same (E4). */
-    void compareLog() {
-        long index = Math.max(replica().status().firstIndex(), comparableFrom());
+    void verifyCommittedLog() {
+        long index = Math.max(replica().status().firstIndex(), firstIndexHeldByPeers());
         try {
             while (index <= appliedIndex()) {
                 for (LogEntry entry : durability.read(index, 1 << 20)) {
@@ -837,7 +844,7 @@ public final class SimulatedNode {
     }
 
     /** Bodies that the state refers to; of no interest to most seeds. */
-    long neededFromIndex() {
+    long firstNeededIndex() {
         return simulation.parameters().hasFault(FaultClass.BACKFILL) ? machine.firstNeededIndex() : Long.MAX_VALUE;
     }
 

@@ -30,7 +30,7 @@ public final class SimulatedReplica {
     private final SimulatedCluster cluster;
     private final EventQueue events;
     private final SplittableRandom random;
-    private final int position;
+    private final int replicaIndex;
     private final ReplicaId id;
     private final RaftCoreConfig config;
     private final SimulatedDisk disk;
@@ -56,11 +56,15 @@ public final class SimulatedReplica {
     private long nextReadContext;
 
     SimulatedReplica(
-            SimulatedCluster cluster, EventQueue events, SplittableRandom random, int position, RaftCoreConfig config) {
+            SimulatedCluster cluster,
+            EventQueue events,
+            SplittableRandom random,
+            int replicaIndex,
+            RaftCoreConfig config) {
         this.cluster = cluster;
         this.events = events;
         this.random = random;
-        this.position = position;
+        this.replicaIndex = replicaIndex;
         this.id = config.self();
         this.config = config;
         this.disk = new SimulatedDisk(cluster.membership());
@@ -71,8 +75,8 @@ public final class SimulatedReplica {
         return id;
     }
 
-    int position() {
-        return position;
+    int replicaIndex() {
+        return replicaIndex;
     }
 
     SimulatedDisk disk() {
@@ -106,7 +110,7 @@ public final class SimulatedReplica {
         return pausedUntilNanos > events.nowNanos();
     }
 
-    private long clock() {
+    private long localClockNanos() {
         return events.nowNanos() + clockOffsetNanos;
     }
 
@@ -116,7 +120,7 @@ public final class SimulatedReplica {
         incarnation++;
         writtenEntries = disk.copyOfEntries();
         appliedIndex = disk.flushedAppliedIndex();
-        core = new RaftCore(config, disk.restore(electable), random.split(), clock());
+        core = new RaftCore(config, disk.restore(electable), random.split(), localClockNanos());
         cluster.invariants().onRestarted(this);
         int startIncarnation = incarnation;
         events.schedule(random.nextLong(TICK_NANOS), () -> tick(startIncarnation));
@@ -135,7 +139,7 @@ public final class SimulatedReplica {
             }
         }
         long flushed = disk.flushedAppliedIndex();
-        disk.flushApplied(flushed + random.nextLong(appliedIndex - flushed + 1));
+        disk.flushAppliedIndex(flushed + random.nextLong(appliedIndex - flushed + 1));
         core = null;
         persistQueue.clear();
         syncingRequests = List.of();
@@ -161,7 +165,7 @@ public final class SimulatedReplica {
 
     void electable(boolean value) {
         electable = value;
-        input(c -> c.electable(value));
+        submitToCore(c -> c.electable(value));
     }
 
     void trim(long firstIndex) {
@@ -174,42 +178,42 @@ public final class SimulatedReplica {
     // ------------------------------------------------------------------------------------------------- inputs
 
     void receive(ReplicaId from, RaftMessage message) {
-        input(c -> c.receive(from, message, clock()));
+        submitToCore(c -> c.receive(from, message, localClockNanos()));
     }
 
-    void peerReset(ReplicaId peer, long session) {
-        input(c -> c.onPeerReset(peer, session));
+    void onPeerStreamOpened(ReplicaId peer, long session) {
+        submitToCore(c -> c.onPeerStreamOpened(peer, session));
     }
 
-    void peerUnreachable(ReplicaId peer) {
-        input(c -> c.onPeerUnreachable(peer));
+    void onPeerUnreachable(ReplicaId peer) {
+        submitToCore(c -> c.onPeerUnreachable(peer));
     }
 
-    void peerLost(ReplicaId peer) {
-        input(c -> c.onPeerLost(peer, clock()));
+    void onPeerProcessDied(ReplicaId peer) {
+        submitToCore(c -> c.onPeerProcessDied(peer, localClockNanos()));
     }
 
     void resign() {
-        input(RaftCore::resign);
+        submitToCore(RaftCore::resign);
     }
 
     void changeMembership(MembershipChange change) {
-        input(c -> c.changeMembership(change, clock()));
+        submitToCore(c -> c.changeMembership(change, localClockNanos()));
     }
 
     void transferLeadership(Optional<ReplicaId> to) {
-        input(c -> c.transferLeadership(to, clock()));
+        submitToCore(c -> c.transferLeadership(to, localClockNanos()));
     }
 
     void propose(long number, int payloadBytes) {
-        input(c -> {
+        submitToCore(c -> {
             ByteBuffer payload = ByteBuffer.allocate(8 + payloadBytes).putLong(0, number);
             c.propose(EntryType.COMMAND, payload, LogEntry.crcOf(payload));
         });
     }
 
-    void read() {
-        input(c -> {
+    void requestReadIndex() {
+        submitToCore(c -> {
             long context = nextReadContext++;
             cluster.invariants().onReadStarted(this, context);
             c.requestRead(context);
@@ -222,13 +226,13 @@ public final class SimulatedReplica {
         }
         events.schedule(TICK_NANOS, () -> tick(startIncarnation));
         if (!isPaused()) {
-            core.tick(clock());
-            core.onDiskLatency(syncingRequests.isEmpty() ? 0 : events.nowNanos() - syncStartedNanos, clock());
+            core.tick(localClockNanos());
+            core.onDiskLatency(syncingRequests.isEmpty() ? 0 : events.nowNanos() - syncStartedNanos, localClockNanos());
             scheduleEffects();
         }
     }
 
-    private void input(Consumer<RaftCore> action) {
+    private void submitToCore(Consumer<RaftCore> action) {
         if (core == null) {
             return;
         }
@@ -348,11 +352,11 @@ public final class SimulatedReplica {
     private void apply(long upTo) {
         while (appliedIndex < upTo) {
             appliedIndex++;
-            cluster.invariants().applied(this, writtenEntries.get((int) appliedIndex - 1));
+            cluster.invariants().onApplied(this, writtenEntries.get((int) appliedIndex - 1));
         }
         core().onApplied(appliedIndex);
         if (random.nextInt(50) == 0) {
-            disk.flushApplied(appliedIndex);
+            disk.flushAppliedIndex(appliedIndex);
         }
     }
 
@@ -362,7 +366,7 @@ public final class SimulatedReplica {
                 cluster.shouldFailRead() ? List.<LogEntry>of() : disk.read(read.fromIndex(), read.bytesMax());
         events.schedule(random.nextLong(cluster.fsyncNanos()), () -> {
             if (startIncarnation == incarnation) {
-                input(c -> c.onLogRead(read.peer(), read.session(), entries));
+                submitToCore(c -> c.onLogRead(read.peer(), read.session(), entries));
             }
         });
     }

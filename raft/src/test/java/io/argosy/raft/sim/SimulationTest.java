@@ -138,7 +138,7 @@ class SimulationTest {
         int transfers = 0;
         for (long seed = 1; seed <= 40; seed++) {
             SimulatedCluster cluster = runChaos(seed);
-            memberships += cluster.membershipsCommitted();
+            memberships += cluster.committedMembershipCount();
             transfers += cluster.transfersStarted();
             removed += cluster.committedMembership().retiredIds().size();
             newVoters += (int) cluster.committedMembership().voters().stream()
@@ -155,7 +155,7 @@ class SimulationTest {
     private static SimulatedCluster runChaos(long seed) {
         int[] sizes = {3, 3, 5, 3, 1, 3, 5, 2};
         int[] spares = {0, 2, 1, 4, 3};
-        SimulatedCluster cluster = SimulatedCluster.withSpares(
+        SimulatedCluster cluster = SimulatedCluster.withSpareReplicas(
                 sizes[(int) (seed % sizes.length)], spares[(int) (seed % spares.length)], seed);
         cluster.withChaos().runFor(10_000).healAll();
         cluster.runFor(3_000);

@@ -15,14 +15,14 @@ final class StateHashChecker {
         this.simulation = simulation;
     }
 
-    void compare(SimulatedNode node) {
+    void compareHashIfSampled(SimulatedNode node) {
         long index = node.appliedIndex();
         if (index % SAMPLE_INTERVAL == 0) {
-            compareNow(node);
+            compareHashWithOtherNodes(node);
         }
     }
 
-    void compareNow(SimulatedNode node) {
+    void compareHashWithOtherNodes(SimulatedNode node) {
         long hash = node.machine().stateHash();
         Long other = hashesByIndex.putIfAbsent(node.appliedIndex(), hash);
         if (other != null && other != hash) {

@@ -9,7 +9,7 @@ import java.util.Locale;
 /** A hash of all events of a run, and the last events of each node as text. */
 public final class Trace {
 
-    private static final int KEPT_PER_NODE = Integer.getInteger("sim.kept", 200);
+    private static final int LINES_KEPT_PER_NODE = Integer.getInteger("sim.kept", 200);
 
     private final EventQueue events;
     private final List<ArrayDeque<Line>> lines = new ArrayList<>();
@@ -22,7 +22,7 @@ public final class Trace {
     Trace(EventQueue events, int nodes) {
         this.events = events;
         for (int i = 0; i <= nodes; i++) {
-            lines.add(new ArrayDeque<>(KEPT_PER_NODE + 1));
+            lines.add(new ArrayDeque<>(LINES_KEPT_PER_NODE + 1));
         }
     }
 
@@ -38,7 +38,7 @@ public final class Trace {
         addToHash(forHash);
         ArrayDeque<Line> kept = lines.get(node + 1);
         kept.add(new Line(events.nowNanos(), sequence++, node, verb, detail));
-        if (kept.size() > KEPT_PER_NODE) {
+        if (kept.size() > LINES_KEPT_PER_NODE) {
             kept.removeFirst();
         }
     }

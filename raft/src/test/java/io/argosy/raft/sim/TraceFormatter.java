@@ -26,29 +26,31 @@ final class TraceFormatter {
     /** Anything that a trace may hold; what has no words of its own says itself what it is. */
     static String of(Object event) {
         if (event instanceof RaftMessage message) {
-            return ofMessage(message);
+            return formatMessage(message);
         } else if (event instanceof RoleChange change) {
-            return ofRole(change);
+            return formatRoleChange(change);
         } else if (event instanceof HardState state) {
             return "term " + state.term()
-                    + state.votedFor().map(id -> ", voted for " + replica(id)).orElse(", has not voted");
+                    + state.votedFor()
+                            .map(id -> ", voted for " + formatReplica(id))
+                            .orElse(", has not voted");
         } else if (event instanceof RaftAdminResult result) {
-            return ofResult(result);
+            return formatResult(result);
         } else if (event instanceof Throwable failure) {
             return String.valueOf(failure.getMessage());
         }
         return String.valueOf(event);
     }
 
-    static String replica(ReplicaId id) {
+    static String formatReplica(ReplicaId id) {
         return "r" + id;
     }
 
-    private static String ofMessage(RaftMessage message) {
+    private static String formatMessage(RaftMessage message) {
         if (message instanceof VoteRequest m) {
             return (m.preVote() ? "would you vote for me in term " : "vote for me in term ") + m.term()
-                    + ", my log ends with " + entry(m.lastIndex(), m.lastTerm())
-                    + (m.transfer() ? ", the leader asked me to" : "")
+                    + ", my log ends with " + formatEntry(m.lastIndex(), m.lastTerm())
+                    + (m.leadershipTransfer() ? ", the leader asked me to" : "")
                     + (m.leaderLost() ? ", the leader has died" : "")
                     + (m.backfilling() ? ", I lack messages" : "")
                     + (m.discardsLostEntries() ? ", no replica has more entries" : "");
@@ -58,65 +60,69 @@ final class TraceFormatter {
                     ? "yes, " + vote + " in term " + m.term()
                     : "no, " + vote + " not, is in term " + m.term() + ": " + lowerCaseName(m.rejection());
         } else if (message instanceof AppendRequest m) {
-            return entries(m.entries()) + " after " + entry(m.prevIndex(), m.prevTerm()) + ", committed up to "
-                    + m.commitIndex() + ", leader of term " + m.term() + ", session " + m.session();
+            return formatEntries(m.entries()) + " after " + formatEntry(m.prevIndex(), m.prevTerm())
+                    + ", committed up to " + m.commitIndex() + ", leader of term " + m.term() + ", session "
+                    + m.session();
         } else if (message instanceof AppendResponse m) {
             String outcome = m.rejected()
-                    ? "refused after entry " + m.index() + ", may agree up to " + entry(m.hintIndex(), m.hintTerm())
+                    ? "refused after entry " + m.index() + ", may agree up to "
+                            + formatEntry(m.hintIndex(), m.hintTerm())
                     : "has entries up to " + m.index();
             return outcome + ", applied up to " + m.appliedIndex() + ", term " + m.term() + ", session " + m.session()
                     + (m.diskSlow() ? ", disk slow" : "");
         } else if (message instanceof Heartbeat m) {
             return "heartbeat, committed up to " + m.commitIndex() + ", leader of term " + m.term() + ", read round "
                     + m.readRound()
-                    + (m.hashWindowEnd() > 0 ? ", hash of what was applied up to " + m.hashWindowEnd() : "");
+                    + (m.appliedHashEndIndex() > 0
+                            ? ", hash of what was applied up to " + m.appliedHashEndIndex()
+                            : "");
         } else if (message instanceof HeartbeatResponse m) {
             return "answer to a heartbeat, on disk up to " + m.durableIndex() + ", applied up to " + m.appliedIndex()
                     + ", term " + m.term() + ", read round " + m.readRound()
-                    + (m.completeFromIndex() == Long.MAX_VALUE
+                    + (m.logCompleteFromIndex() == Long.MAX_VALUE
                             ? ", holds nothing"
-                            : ", holds all from " + m.completeFromIndex())
+                            : ", holds all from " + m.logCompleteFromIndex())
                     + (m.diskSlow() ? ", disk slow" : "");
         } else if (message instanceof TimeoutNow m) {
             return "campaign at once, says the leader of term " + m.term();
         } else if (message instanceof SnapshotOffer m) {
-            return "fetch a snapshot, my log begins after " + entry(m.prevIndex(), m.prevTerm()) + ", leader of term "
-                    + m.term();
+            return "fetch a snapshot, my log begins after " + formatEntry(m.prevIndex(), m.prevTerm())
+                    + ", leader of term " + m.term();
         } else if (message instanceof LeaderResigned m) {
             return "no longer the leader of term " + m.term();
         }
         throw new AssertionError(message);
     }
 
-    private static String ofRole(RoleChange change) {
+    private static String formatRoleChange(RoleChange change) {
         return lowerCaseName(change.role()) + " in term " + change.term()
-                + change.leader().map(id -> ", leader is " + replica(id)).orElse(", knows no leader");
+                + change.leader().map(id -> ", leader is " + formatReplica(id)).orElse(", knows no leader");
     }
 
-    private static String ofResult(RaftAdminResult result) {
+    private static String formatResult(RaftAdminResult result) {
         if (result instanceof RaftAdminResult.Done) {
             return "done";
         } else if (result instanceof RaftAdminResult.Rejected rejected) {
             return "refused: " + rejected.reason().text();
         } else if (result instanceof RaftAdminResult.NotLeader not) {
             return "does not lead"
-                    + not.leader().map(id -> ", " + replica(id) + " does").orElse("");
+                    + not.leader().map(id -> ", " + formatReplica(id) + " does").orElse("");
         }
         return "not known whether it was done";
     }
 
-    private static String entries(List<LogEntry> entries) {
+    private static String formatEntries(List<LogEntry> entries) {
         if (entries.isEmpty()) {
             return "no entries";
         }
         LogEntry first = entries.get(0);
         LogEntry last = entries.get(entries.size() - 1);
         return first == last
-                ? entry(first.index(), first.term()) + " (" + lowerCaseName(first.type()) + ")"
+                ? formatEntry(first.index(), first.term()) + " (" + lowerCaseName(first.type()) + ")"
                 : "entries " + first.index() + " to " + last.index() + " up to term " + last.term();
     }
 
-    private static String entry(long index, long term) {
+    private static String formatEntry(long index, long term) {
         return index == 0 ? "the beginning" : "entry " + index + " of term " + term;
     }
 

@@ -12,10 +12,10 @@ public interface Workload extends AutoCloseable {
      *
      * @param disk where it writes snapshots to and reads them from
      */
-    SimulatedStateMachine machine(int position, Disk disk);
+    SimulatedStateMachine createStateMachine(int position, Disk disk);
 
     /** A command that {@link #operationOf} recognises. */
-    ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random);
+    ByteBuffer createCommand(long operation, int payloadBytesMax, SplittableRandom random);
 
     /** Number of the operation that this payload of a command asks for. */
     long operationOf(ByteBuffer payload);

@@ -31,9 +31,9 @@ class BackgroundFsyncFailureTest {
 
     /** Once armed, the keeper's next force of the tail mark fails. */
     private abstract static class FailingFsyncDisk extends ForwardingDisk {
-        private final Thread writer = Thread.currentThread();
-        private volatile boolean armed;
-        private volatile Thread maintenanceThread = writer;
+        private final Thread writerThread = Thread.currentThread();
+        private volatile boolean failureArmed;
+        private volatile Thread maintenanceThread = writerThread;
 
         FailingFsyncDisk() {
             super(new FileSystemDisk());
@@ -49,15 +49,15 @@ class BackgroundFsyncFailureTest {
             return new ForwardingFile(super.open(file, create)) {
                 @Override
                 public void force() throws IOException {
-                    boolean inBackground = Thread.currentThread() != writer;
+                    boolean inBackground = Thread.currentThread() != writerThread;
                     try {
-                        if (armed && inBackground && name.equals(DurableLogEndMark.FILE_NAME)) {
+                        if (failureArmed && inBackground && name.equals(DurableLogEndMark.FILE_NAME)) {
                             maintenanceThread = Thread.currentThread();
                             beforeFsyncFailure();
                             throw new IOException("made to fail");
                         }
                         super.force();
-                        if (armed && name.equals(HardStateFile.FILE_NAME)) {
+                        if (failureArmed && name.equals(HardStateFile.FILE_NAME)) {
                             onHardStateFsync(inBackground);
                         }
                     } catch (InterruptedException e) {
@@ -73,7 +73,7 @@ class BackgroundFsyncFailureTest {
                 DiskReplicaStore.open(disk, directory, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         store.saveHardState(new HardState(4, Optional.empty()));
         store.allowUnsyncedAcks(true);
-        disk.armed = true;
+        disk.failureArmed = true;
         appendAndSync(store, List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(200))));
         return store;
     }
@@ -86,10 +86,10 @@ class BackgroundFsyncFailureTest {
     }
 
     /** Fails in the middle of the writer's next save of the hard state. */
-    private static final class DuringASave extends FailingFsyncDisk {
+    private static final class DiskFailingDuringSave extends FailingFsyncDisk {
         private final CountDownLatch saveStarted = new CountDownLatch(1);
         private final CountDownLatch backgroundSlotWrites = new CountDownLatch(2);
-        private int slots;
+        private int slotWriteCount;
 
         @Override
         void beforeFsyncFailure() throws InterruptedException {
@@ -100,7 +100,7 @@ class BackgroundFsyncFailureTest {
         void onHardStateFsync(boolean inBackground) {
             if (inBackground) {
                 backgroundSlotWrites.countDown();
-            } else if (++slots == 2) {
+            } else if (++slotWriteCount == 2) {
                 saveStarted.countDown();
                 await().until(() -> super.maintenanceThread.getState() == Thread.State.BLOCKED
                         || backgroundSlotWrites.getCount() == 0);
@@ -110,7 +110,7 @@ class BackgroundFsyncFailureTest {
 
     @Test
     void recordingTheFailureKeepsAVoteThatIsBeingSaved() throws IOException {
-        DuringASave disk = new DuringASave();
+        DiskFailingDuringSave disk = new DiskFailingDuringSave();
         try (DiskReplicaStore store = populatedStore(disk)) {
             store.saveHardState(VOTED_STATE);
 

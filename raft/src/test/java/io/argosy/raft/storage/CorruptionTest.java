@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import static io.argosy.raft.storage.TestStores.appendAndSync;
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -73,7 +73,7 @@ class CorruptionTest {
     /** Entry 1 is the membership, the hard state is that of term 9. */
     private DiskReplicaStore joinGroup() throws IOException {
         DiskReplicaStore store = open(disk);
-        Membership membership = joinAlone(store, UUID.randomUUID());
+        Membership membership = joinSingleMemberGroup(store, UUID.randomUUID());
         entries.add(LogEntry.of(1, 0, EntryType.CONFIG, membership.encode()));
         store.saveHardState(new HardState(5, Optional.of(new ReplicaId(3))));
         store.saveHardState(new HardState(9, Optional.of(new ReplicaId(1))));
@@ -281,7 +281,7 @@ class CorruptionTest {
     }
 
     @Test
-    void lostIndexOrTailMarkFileLosesNoEntries() throws IOException {
+    void lostIndexOrDurableEndFileLosesNoEntries() throws IOException {
         for (String name : disk.list(DIRECTORY)) {
             if (name.endsWith(".index") || name.equals(DurableLogEndMark.FILE_NAME)) {
                 FaultyDisk corrupted = disk.copy();
@@ -427,11 +427,11 @@ class CorruptionTest {
     }
 
     @Test
-    void onlySegmentMayLoseTheInitialMembership() throws IOException {
+    void initialMembershipSurvivesCorruptionOfTheOnlySegment() throws IOException {
         disk = new FaultyDisk(random);
         DiskReplicaStore store = open(disk);
         byte[] recordedBefore = disk.content(DIRECTORY.resolve(MembershipFile.FILE_NAME));
-        Membership founding = joinAlone(store, UUID.randomUUID());
+        Membership founding = joinSingleMemberGroup(store, UUID.randomUUID());
         append(store, 1, 300);
         store.log().sync();
         store.close();

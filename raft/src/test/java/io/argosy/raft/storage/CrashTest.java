@@ -1,6 +1,6 @@
 package io.argosy.raft.storage;
 
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -31,7 +31,7 @@ class CrashTest {
     private static final UUID GROUP = new UUID(7, 7);
 
     /** The bounds of the store's contents after a crash. */
-    private record AllowedStates(List<LogEntry> synced, List<LogEntry> written) {}
+    private record AllowedStates(List<LogEntry> syncedEntries, List<LogEntry> writtenEntries) {}
 
     /** One run: a store, the list it is compared with, and the disk that fails below it. */
     @SuppressWarnings("NullAway.Init") // Opened as the first step of each story.
@@ -44,9 +44,9 @@ class CrashTest {
         Membership membership;
 
         /** {@code entries.get(0)} is index 1; trimmed ones stay in the list. */
-        List<LogEntry> synced = new ArrayList<>();
+        List<LogEntry> syncedEntries = new ArrayList<>();
 
-        List<LogEntry> written = new ArrayList<>();
+        List<LogEntry> writtenEntries = new ArrayList<>();
         /** The other state that a crash may leave, while a truncation runs. */
         Optional<List<LogEntry>> truncatedEntries = Optional.empty();
 
@@ -55,8 +55,8 @@ class CrashTest {
         HardState savedHardState = HardState.INITIAL;
         HardState pendingHardState = HardState.INITIAL;
         long term = 1;
-        int crashes;
-        int damaged;
+        int crashCount;
+        int corruptionCount;
 
         Run(long seed, long segmentBytes) throws IOException {
             random = new Random(seed);
@@ -66,14 +66,14 @@ class CrashTest {
         }
 
         void open() throws IOException {
-            store = DiskReplicaStore.openWithoutThread(disk, DIRECTORY, config, uuids);
+            store = DiskReplicaStore.openWithoutMaintenanceThread(disk, DIRECTORY, config, uuids);
         }
 
         void joinGroup() throws IOException {
-            membership = joinAlone(store, GROUP);
+            membership = joinSingleMemberGroup(store, GROUP);
             LogEntry first = LogEntry.of(1, 0, EntryType.CONFIG, membership.encode());
-            written.add(first);
-            synced.add(first);
+            writtenEntries.add(first);
+            syncedEntries.add(first);
         }
 
         void append(int count, int bytesMax) throws IOException {
@@ -86,29 +86,29 @@ class CrashTest {
                 if (random.nextBoolean()) {
                     random.nextBytes(payload);
                 }
-                batch.add(LogEntry.of(written.size() + 1L, term, EntryType.COMMAND, ByteBuffer.wrap(payload)));
-                written.add(batch.get(i));
+                batch.add(LogEntry.of(writtenEntries.size() + 1L, term, EntryType.COMMAND, ByteBuffer.wrap(payload)));
+                writtenEntries.add(batch.get(i));
             }
             store.log().append(batch);
         }
 
         void sync() throws IOException {
             store.log().sync();
-            synced = new ArrayList<>(written);
+            syncedEntries = new ArrayList<>(writtenEntries);
         }
 
         void truncateFrom(long index) throws IOException {
-            List<LogEntry> after = new ArrayList<>(written.subList(0, (int) index - 1));
+            List<LogEntry> after = new ArrayList<>(writtenEntries.subList(0, (int) index - 1));
             truncatedEntries = Optional.of(after);
             store.log().truncateFrom(index);
-            written = after;
-            synced = new ArrayList<>(after);
+            writtenEntries = after;
+            syncedEntries = new ArrayList<>(after);
             truncatedEntries = Optional.empty();
             term++;
         }
 
         void trim(long index) throws IOException {
-            firstIndexMax = Math.max(firstIndexMax, Math.min(index, synced.size()) + 1);
+            firstIndexMax = Math.max(firstIndexMax, Math.min(index, syncedEntries.size()) + 1);
             store.log().trim(index);
             firstIndexMin = store.log().firstIndex();
         }
@@ -124,15 +124,15 @@ class CrashTest {
             switch (random.nextInt(12)) {
                 case 0 -> saveHardState();
                 case 1 -> {
-                    if (written.size() > store.log().firstIndex() + 1) {
-                        long span = written.size() - store.log().firstIndex();
-                        truncateFrom(written.size() - (long) (span * Math.pow(random.nextDouble(), 3)));
+                    if (writtenEntries.size() > store.log().firstIndex() + 1) {
+                        long span = writtenEntries.size() - store.log().firstIndex();
+                        truncateFrom(writtenEntries.size() - (long) (span * Math.pow(random.nextDouble(), 3)));
                     }
                 }
-                case 2 -> trim(random.nextInt(synced.size() + 1));
+                case 2 -> trim(random.nextInt(syncedEntries.size() + 1));
                 case 3, 4 -> store.runMaintenance();
                 case 5 -> append(1 + random.nextInt(3), 2000);
-                case 6 -> checkAgainstModel(new AllowedStates(written, written));
+                case 6 -> checkAgainstModel(new AllowedStates(writtenEntries, writtenEntries));
                 default -> {
                     append(1 + random.nextInt(4), 3000);
                     sync();
@@ -151,7 +151,7 @@ class CrashTest {
         }
 
         private void restartOn(FaultyDisk survivor) throws IOException {
-            crashes++;
+            crashCount++;
             disk = survivor;
             while (true) {
                 try {
@@ -171,33 +171,33 @@ class CrashTest {
             assertThat(store.hardState()).isIn(savedHardState, pendingHardState);
             savedHardState = store.hardState();
             RaftLog log = store.log();
-            AllowedStates before = new AllowedStates(synced, written);
-            if (truncatedEntries.isPresent() && (log.lastIndex() < synced.size() || !matches(log, before))) {
+            AllowedStates before = new AllowedStates(syncedEntries, writtenEntries);
+            if (truncatedEntries.isPresent() && (log.lastIndex() < syncedEntries.size() || !matches(log, before))) {
                 before = new AllowedStates(truncatedEntries.get(), truncatedEntries.get());
             }
             checkAgainstModel(before);
             assertThat(log.firstIndex()).isBetween(firstIndexMin, firstIndexMax);
             firstIndexMin = log.firstIndex();
-            written = new ArrayList<>(before.written().subList(0, (int) log.lastIndex()));
+            writtenEntries = new ArrayList<>(before.writtenEntries().subList(0, (int) log.lastIndex()));
             truncatedEntries = Optional.empty();
             if (!log.corruptRanges().isEmpty()) {
                 // Nothing acknowledged is in there: a leader would send it again.
-                damaged++;
+                corruptionCount++;
                 long from = log.corruptRanges().get(0).fromIndex();
-                assertThat(from).isGreaterThan(before.synced().size());
+                assertThat(from).isGreaterThan(before.syncedEntries().size());
                 log.truncateFrom(from);
-                written = new ArrayList<>(written.subList(0, (int) from - 1));
+                writtenEntries = new ArrayList<>(writtenEntries.subList(0, (int) from - 1));
                 assertThat(log.corruptRanges()).isEmpty();
             }
-            synced = new ArrayList<>(written);
-            checkAgainstModel(new AllowedStates(written, written));
+            syncedEntries = new ArrayList<>(writtenEntries);
+            checkAgainstModel(new AllowedStates(writtenEntries, writtenEntries));
             term += 2;
         }
 
         private boolean matches(RaftLog log, AllowedStates allowed) throws IOException {
             for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
-                if (i > allowed.written().size()
-                        || !entryMatches(log, i, allowed.written().get((int) i - 1), false)) {
+                if (i > allowed.writtenEntries().size()
+                        || !entryMatches(log, i, allowed.writtenEntries().get((int) i - 1), false)) {
                     return false;
                 }
             }
@@ -206,11 +206,12 @@ class CrashTest {
 
         void checkAgainstModel(AllowedStates allowed) throws IOException {
             RaftLog log = store.log();
-            assertThat(log.lastIndex()).isBetween((long) allowed.synced().size(), (long)
-                    allowed.written().size());
+            assertThat(log.lastIndex()).isBetween((long) allowed.syncedEntries().size(), (long)
+                    allowed.writtenEntries().size());
             for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
-                LogEntry expected = allowed.written().get((int) i - 1);
-                assertThat(entryMatches(log, i, expected, i <= allowed.synced().size()))
+                LogEntry expected = allowed.writtenEntries().get((int) i - 1);
+                assertThat(entryMatches(
+                                log, i, expected, i <= allowed.syncedEntries().size()))
                         .as("entry %d", i)
                         .isTrue();
             }
@@ -219,7 +220,7 @@ class CrashTest {
                 for (LogEntry entry : run) {
                     assertThat(entry.index()).isEqualTo(i);
                     assertThat(entry.payload())
-                            .isEqualTo(allowed.written().get((int) i - 1).payload());
+                            .isEqualTo(allowed.writtenEntries().get((int) i - 1).payload());
                     i++;
                 }
                 i += run.isEmpty() ? 1 : 0;
@@ -232,8 +233,9 @@ class CrashTest {
                             .reduce((a, b) -> b)
                             .orElseThrow()
                             .term();
-                    long expected =
-                            i == 0 ? 0 : allowed.written().get((int) i - 1).term();
+                    long expected = i == 0
+                            ? 0
+                            : allowed.writtenEntries().get((int) i - 1).term();
                     assertThat(found).as("term of %d", i).isEqualTo(expected);
                 }
             }
@@ -277,7 +279,7 @@ class CrashTest {
             runs++;
             Run run = new Run(seed, (12 + seed % 5 * 9) << 10);
             if (seed % 7 < 3) {
-                run.disk.directWrites(OptionalInt.of(1024 << seed % 7));
+                run.disk.enableDirectWrites(OptionalInt.of(1024 << seed % 7));
             }
             try {
                 run.open();
@@ -298,13 +300,13 @@ class CrashTest {
                 run.disk.losePowerAt(Long.MAX_VALUE / 2);
                 run.store.close();
                 run.open();
-                run.checkAgainstModel(new AllowedStates(run.written, run.written));
+                run.checkAgainstModel(new AllowedStates(run.writtenEntries, run.writtenEntries));
                 assertThat(run.store.log().corruptRanges()).isEmpty();
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError("seed " + seed, e);
             }
-            crashes += run.crashes;
-            damaged += run.damaged;
+            crashes += run.crashCount;
+            damaged += run.corruptionCount;
         }
         assertThat(crashes).isGreaterThan(runs * 5 / 3);
         assertThat(damaged).isPositive();
@@ -330,10 +332,10 @@ class CrashTest {
                         }
                     }
                     run.saveHardState();
-                    run.truncateFrom(run.written.size() - 1);
+                    run.truncateFrom(run.writtenEntries.size() - 1);
                     run.append(1, 100);
                     run.sync();
-                    run.truncateFrom(run.written.size() - 12);
+                    run.truncateFrom(run.writtenEntries.size() - 12);
                     run.append(3, 100);
                     run.sync();
                     run.trim(6);
@@ -346,7 +348,7 @@ class CrashTest {
                     run.crash();
                     run.append(3, 500);
                     run.sync();
-                    run.checkAgainstModel(new AllowedStates(run.written, run.written));
+                    run.checkAgainstModel(new AllowedStates(run.writtenEntries, run.writtenEntries));
                 }
             }
         }
@@ -361,7 +363,7 @@ class CrashTest {
             boolean finished = false;
             for (int failAt = 1; !finished; failAt++) {
                 Run run = new Run(variant * 10_000L + failAt, 96 << 10);
-                run.disk.directWrites(OptionalInt.of(1024 << variant % 4));
+                run.disk.enableDirectWrites(OptionalInt.of(1024 << variant % 4));
                 run.open();
                 run.joinGroup();
                 run.disk.losePowerAt(failAt);
@@ -419,7 +421,7 @@ class CrashTest {
                 RaftLog log = run.store.log();
                 if (log.corruptRanges().isEmpty()) {
                     assertThat(log.lastIndex()).isEqualTo(run.store.groupUuid().isPresent() ? 1 : 0);
-                    Membership membership = joinAlone(run.store, GROUP);
+                    Membership membership = joinSingleMemberGroup(run.store, GROUP);
                     var restored = run.store.restoredState(0).membership().orElseThrow();
                     assertThat(restored.membership()).isEqualTo(membership);
                     assertThat(log.lastIndex()).isEqualTo(1);

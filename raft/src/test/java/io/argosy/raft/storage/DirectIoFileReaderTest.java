@@ -21,14 +21,14 @@ class DirectIoFileReaderTest {
 
     private final byte[] content = new byte[(1 << 20) + 123];
     private final Random random = new Random(1);
-    private boolean inMemory;
+    private boolean inPageCache;
     private DirectIoFileReader reads;
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         random.nextBytes(content);
         Path file = Files.write(directory.resolve("file"), content);
-        reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> inMemory);
+        reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> inPageCache);
         assumeTrue(reads.shouldBypassCache(0, 1), "the file system reads through the page cache only");
     }
 
@@ -57,9 +57,9 @@ class DirectIoFileReaderTest {
     @Test
     void cachedDataIsReadFromMemoryUntilItMayHaveBeenEvicted() throws IOException {
         long part = 7 * DirectIoFileReader.REGION_BYTES;
-        inMemory = true;
+        inPageCache = true;
         assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
-        inMemory = false;
+        inPageCache = false;
         for (long at = CHUNK_BYTES; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {
             assertThat(reads.shouldBypassCache(part + at, CHUNK_BYTES)).isFalse();
         }

@@ -1,6 +1,6 @@
 package io.argosy.raft.storage;
 
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
@@ -29,8 +29,8 @@ class DirectWritesTest {
     @TempDir
     private Path directory;
 
-    private final AtomicLong nanos = new AtomicLong();
-    private final HighWriteRateDetector rate = new HighWriteRateDetector(nanos::get);
+    private final AtomicLong nowNanos = new AtomicLong();
+    private final HighWriteRateDetector rate = new HighWriteRateDetector(nowNanos::get);
     private final List<DirectIoWriteChannel> openedChannels = new ArrayList<>();
 
     private FileSystemDisk disk(DirectIoWriteChannel.Opener opener) {
@@ -55,19 +55,20 @@ class DirectWritesTest {
         assumeDirectIo();
         try (DiskFile file = disk(DirectIoWriteChannel::open).open(directory.resolve("file"), true)) {
             for (int i = 0; i < 10; i++) {
-                nanos.addAndGet(HighWriteRateDetector.WINDOW_NANOS);
-                assertThat(file.directBlockBytes(HighWriteRateDetector.THRESHOLD_BYTES - 1))
+                nowNanos.addAndGet(HighWriteRateDetector.WINDOW_NANOS);
+                assertThat(file.directIoBlockBytes(HighWriteRateDetector.THRESHOLD_BYTES - 1))
                         .isEmpty();
             }
 
-            assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN)).isPresent();
-            assertThat(file.directBlockBytes(FileSystemDisk.DIRECT_BYTES_MIN - 1))
+            assertThat(file.directIoBlockBytes(FileSystemDisk.DIRECT_IO_BYTES_MIN))
+                    .isPresent();
+            assertThat(file.directIoBlockBytes(FileSystemDisk.DIRECT_IO_BYTES_MIN - 1))
                     .isEmpty();
 
-            nanos.addAndGet(HighWriteRateDetector.HOLD_NANOS - 1);
-            assertThat(file.directBlockBytes(1 << 20)).isPresent();
-            nanos.incrementAndGet();
-            assertThat(file.directBlockBytes(1 << 20)).isEmpty();
+            nowNanos.addAndGet(HighWriteRateDetector.HIGH_RATE_COOLDOWN_NANOS - 1);
+            assertThat(file.directIoBlockBytes(1 << 20)).isPresent();
+            nowNanos.incrementAndGet();
+            assertThat(file.directIoBlockBytes(1 << 20)).isEmpty();
         }
     }
 
@@ -120,9 +121,9 @@ class DirectWritesTest {
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(16 << 20);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
         List<LogEntry> written = new ArrayList<>();
-        try (DiskReplicaStore store =
-                DiskReplicaStore.openWithoutThread(disk, data, config, () -> new UUID(1, random.nextLong()))) {
-            joinAlone(store, new UUID(7, 7));
+        try (DiskReplicaStore store = DiskReplicaStore.openWithoutMaintenanceThread(
+                disk, data, config, () -> new UUID(1, random.nextLong()))) {
+            joinSingleMemberGroup(store, new UUID(7, 7));
             for (int[] sizes : appends) {
                 int from = written.size();
                 for (int size : sizes) {
@@ -134,8 +135,8 @@ class DirectWritesTest {
                 assertLogContains(store.log(), written.subList(from, written.size()));
             }
         }
-        try (DiskReplicaStore store =
-                DiskReplicaStore.openWithoutThread(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+        try (DiskReplicaStore store = DiskReplicaStore.openWithoutMaintenanceThread(
+                disk, data, config, () -> new UUID(1, random.nextLong()))) {
             store.log().verify();
             assertThat(store.log().corruptRanges()).isEmpty();
             assertLogContains(store.log(), written);

@@ -120,13 +120,13 @@ class DiskReplicaStoreTest {
             log.sync();
             long before = log.sizeBytes();
 
-            long index = log.indexAfterBytes(before / 2);
+            long index = log.trimIndexToFreeBytes(before / 2);
 
             assertThat(index).isBetween(1L, 40L);
             log.trim(index);
             assertThat(before - log.sizeBytes()).isBetween(before / 2 - (64 << 10), before / 2);
-            assertThat(log.indexAfterBytes(0)).isEqualTo(log.firstIndex());
-            assertThat(log.indexAfterBytes(before)).isEqualTo(2000);
+            assertThat(log.trimIndexToFreeBytes(0)).isEqualTo(log.firstIndex());
+            assertThat(log.trimIndexToFreeBytes(before)).isEqualTo(2000);
         }
     }
 

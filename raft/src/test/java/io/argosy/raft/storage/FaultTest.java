@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import static io.argosy.raft.storage.TestStores.appendAndSync;
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -56,7 +56,7 @@ class FaultTest {
 
     private DiskReplicaStore openAndJoin(long segmentBytes) throws IOException {
         DiskReplicaStore store = open(segmentBytes);
-        joinAlone(store, new UUID(1, 1));
+        joinSingleMemberGroup(store, new UUID(1, 1));
         return store;
     }
 
@@ -126,7 +126,7 @@ class FaultTest {
         for (int quota = 30_000; quota < 60_000; quota += 377) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = openAndJoin(16 << 10);
-            disk.quota(quota);
+            disk.setQuota(quota);
             long next = 2;
             for (int i = 0; i < 60; i++) {
                 int count = 1 + i % 3;
@@ -137,7 +137,7 @@ class FaultTest {
                     rejected++;
                     assertThat(store.log().lastIndex()).isEqualTo(next - 1);
                     if (i % 7 == 0) {
-                        disk.quota(quota + 5_000L + i * 1_000L);
+                        disk.setQuota(quota + 5_000L + i * 1_000L);
                     } else if (i % 5 == 0 && next > 4) {
                         try {
                             store.log().truncateFrom(next - 1);
@@ -152,7 +152,7 @@ class FaultTest {
             for (long i = 1; i < next; i++) {
                 assertThat(store.log().read(i, 1).get(0).index()).isEqualTo(i);
             }
-            disk.quota(Long.MAX_VALUE);
+            disk.setQuota(Long.MAX_VALUE);
             disk = disk.crash();
             DiskReplicaStore reopened = open(16 << 10);
             assertThat(reopened.log().lastIndex()).isEqualTo(next - 1);
@@ -166,7 +166,7 @@ class FaultTest {
     @Test
     void entryThatOverwritesATornWriteIsReadable() throws IOException {
         DiskReplicaStore store = openAndJoin(1 << 20);
-        Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX);
         int before = disk.content(file).length;
         store.log().append(entries(2, 20, 1, 4_000));
         byte[] written = disk.content(file);
@@ -250,8 +250,9 @@ class FaultTest {
         RaftLog log = store.log();
         log.append(entries(2, 5, 1, 2000));
         log.sync();
-        disk.flipBits(DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
-        long damaged = corruptIndex(disk.copy());
+        disk.flipBits(
+                DIRECTORY.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
+        long damaged = firstCorruptIndex(disk.copy());
         AtomicInteger reads = new AtomicInteger();
         disk.readHook(() -> {
             // The first read meets the flip; before it is looked at more closely, the entry is gone.
@@ -267,7 +268,7 @@ class FaultTest {
         assertThat(log.corruptRanges()).isEmpty();
     }
 
-    private long corruptIndex(FaultyDisk twin) throws IOException {
+    private long firstCorruptIndex(FaultyDisk twin) throws IOException {
         DiskReplicaStore store = open(twin, 64 << 10);
         store.log().verify();
         return store.log().corruptRanges().get(0).fromIndex();
@@ -462,7 +463,7 @@ class FaultTest {
     @Test
     @Tag("R33")
     void tornTailIsRemovedAndDoesNotReappearAfterNewWrites() throws IOException {
-        Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX);
         DiskReplicaStore store = openAndJoin(64 << 10);
         appendAndSync(store, entries(2, 1, 1, 20));
         int end = disk.content(file).length;

@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
  * change happened or did not. A failed force drops the pages and the next one succeeds (which is why the store must
  * stop after a failure).
  *
- * <p>With {@link #directWrites}, appends bypass the page cache. Such sectors wait in the device's cache until a force,
+ * <p>With {@link #enableDirectWrites}, appends bypass the page cache. Such sectors wait in the device's cache until a force,
  * and survive a loss of power independently of those in the page cache. A direct write that is interrupted, by a kill
  * as well, or that fails leaves any subset of its blocks.
  */
@@ -116,20 +116,20 @@ public final class FaultyDisk implements Disk {
     /** A change of names that happens as a whole: path to inode, or to nothing. */
     private record NameChange(Map<Path, Optional<Inode>> changes) {}
 
-    private final Map<Path, Inode> names = new TreeMap<>();
-    private final Map<Path, Inode> durableNames = new TreeMap<>();
+    private final Map<Path, Inode> inodesByPath = new TreeMap<>();
+    private final Map<Path, Inode> durableInodesByPath = new TreeMap<>();
     private final Map<Path, List<NameChange>> pendingNameChanges = new TreeMap<>();
     private final Set<Path> locks = new HashSet<>();
     private final RandomGenerator random;
 
     private long operationCount;
     private long failAtOperation = -1;
-    private long powerLostAt = -1;
+    private long losePowerAtOperation = -1;
     private boolean powerLost;
     private long quotaBytes = Long.MAX_VALUE;
-    private long misdirectAt = -1;
-    private int misdirectSectors;
-    private boolean misdirects;
+    private long misdirectAtOperation = -1;
+    private int misdirectDistanceSectors;
+    private boolean misdirectsCurrentWrite;
     private Consumer<Operation> operationHook = operation -> {};
     private Runnable readHook = () -> {};
 
@@ -142,7 +142,7 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Appends bypass the page cache in blocks of this size, but for one in four. Returns this disk. */
-    public synchronized FaultyDisk directWrites(OptionalInt blockBytes) {
+    public synchronized FaultyDisk enableDirectWrites(OptionalInt blockBytes) {
         directBlockBytes = blockBytes;
         return this;
     }
@@ -165,7 +165,7 @@ public final class FaultyDisk implements Disk {
 
     /** The power is lost in the n-th operation from now on, counted from 1. */
     public synchronized void losePowerAt(long n) {
-        powerLostAt = operationCount + n;
+        losePowerAtOperation = operationCount + n;
     }
 
     public synchronized boolean powerLost() {
@@ -178,12 +178,12 @@ public final class FaultyDisk implements Disk {
      * place.
      */
     public synchronized void misdirectAt(long n, int sectors) {
-        misdirectAt = operationCount + n;
-        misdirectSectors = sectors;
+        misdirectAtOperation = operationCount + n;
+        misdirectDistanceSectors = sectors;
     }
 
     /** Bytes that all files together may have. */
-    public synchronized void quota(long bytes) {
+    public synchronized void setQuota(long bytes) {
         quotaBytes = bytes;
     }
 
@@ -207,7 +207,7 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Runs before each operation, outside all locks; may wait, to hang the disk, or throw. */
-    public synchronized void hook(Consumer<Operation> wanted) {
+    public synchronized void setOperationHook(Consumer<Operation> wanted) {
         operationHook = wanted;
     }
 
@@ -226,7 +226,7 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Reads that touch these bytes fail from now on, until they are rewritten. */
-    public synchronized void unreadable(Path file, int position, int bytes) {
+    public synchronized void makeUnreadable(Path file, int position, int bytes) {
         Inode inode = requireInode(file);
         inode.unreadableSectors.set(position / SECTOR_BYTES, (position + bytes - 1) / SECTOR_BYTES + 1);
     }
@@ -245,8 +245,8 @@ public final class FaultyDisk implements Disk {
 
     /** Removes a file from outside. */
     public synchronized void loseFile(Path file) {
-        names.remove(file);
-        durableNames.remove(file);
+        inodesByPath.remove(file);
+        durableInodesByPath.remove(file);
     }
 
     public synchronized byte[] content(Path file) {
@@ -255,7 +255,7 @@ public final class FaultyDisk implements Disk {
     }
 
     private Inode requireInode(Path file) {
-        Inode inode = names.get(file);
+        Inode inode = inodesByPath.get(file);
         if (inode == null) {
             throw new IllegalArgumentException("no file " + file);
         }
@@ -267,14 +267,14 @@ public final class FaultyDisk implements Disk {
         FaultyDisk result = new FaultyDisk(random);
         result.bootCount = bootCount;
         result.directBlockBytes = directBlockBytes;
-        names.forEach((path, inode) -> {
+        inodesByPath.forEach((path, inode) -> {
             Inode copy = new Inode();
             copy.bytes = inode.bytes.clone();
             copy.length = inode.length;
             copy.durableBytes = Arrays.copyOf(inode.bytes, inode.length);
             copy.durableLength = inode.length;
-            result.names.put(path, copy);
-            result.durableNames.put(path, copy);
+            result.inodesByPath.put(path, copy);
+            result.durableInodesByPath.put(path, copy);
         });
         return result;
     }
@@ -282,7 +282,7 @@ public final class FaultyDisk implements Disk {
     /** Simulates a process crash: file names and pages stay, including unsynced ones. Returns this disk. */
     public synchronized FaultyDisk afterProcessCrash() {
         powerLost = false;
-        powerLostAt = -1;
+        losePowerAtOperation = -1;
         failAtOperation = -1;
         locks.clear();
         return this;
@@ -291,7 +291,7 @@ public final class FaultyDisk implements Disk {
     /** The disk after a loss of power. This one must not be used any more. */
     public synchronized FaultyDisk crash() {
         powerLost = true;
-        Map<Path, Inode> survivors = new TreeMap<>(durableNames);
+        Map<Path, Inode> survivors = new TreeMap<>(durableInodesByPath);
         for (List<NameChange> changes : pendingNameChanges.values()) {
             for (NameChange change : changes) {
                 if (random.nextBoolean()) {
@@ -311,8 +311,8 @@ public final class FaultyDisk implements Disk {
         result.directWriteCount = directWriteCount;
         survivors.forEach((path, inode) -> {
             Inode survivor = inodeAfterCrash(inode);
-            result.names.put(path, survivor);
-            result.durableNames.put(path, survivor);
+            result.inodesByPath.put(path, survivor);
+            result.durableInodesByPath.put(path, survivor);
         });
         return result;
     }
@@ -379,14 +379,14 @@ public final class FaultyDisk implements Disk {
 
     /** Called when the operation has happened, as far as it was to happen. */
     private void afterOperation() throws IOException {
-        if (operationCount == powerLostAt) {
+        if (operationCount == losePowerAtOperation) {
             powerLost = true;
             throw new PowerLostException();
         }
     }
 
     private boolean losesPowerNow() {
-        return operationCount == powerLostAt;
+        return operationCount == losePowerAtOperation;
     }
 
     @Override
@@ -396,7 +396,7 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public synchronized List<String> list(Path directory) {
-        return names.keySet().stream()
+        return inodesByPath.keySet().stream()
                 .filter(p -> directory.equals(p.getParent()))
                 .map(p -> String.valueOf(p.getFileName()))
                 .sorted()
@@ -405,14 +405,14 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public synchronized boolean exists(Path file) {
-        return names.containsKey(file);
+        return inodesByPath.containsKey(file);
     }
 
     @Override
     public DiskFile open(Path file, boolean create) throws IOException {
         synchronized (this) {
             requirePower();
-            Inode inode = names.get(file);
+            Inode inode = inodesByPath.get(file);
             if (inode != null) {
                 return new OpenFile(inode);
             }
@@ -432,9 +432,9 @@ public final class FaultyDisk implements Disk {
     private void applyNameChange(Path file, Map<Path, Optional<Inode>> changes) {
         changes.forEach((path, inode) -> {
             if (inode.isPresent()) {
-                names.put(path, inode.get());
+                inodesByPath.put(path, inode.get());
             } else {
-                names.remove(path);
+                inodesByPath.remove(path);
             }
         });
         pendingNameChanges
@@ -446,7 +446,7 @@ public final class FaultyDisk implements Disk {
     public void rename(Path from, Path to) throws IOException {
         beforeOperation(Operation.RENAME);
         synchronized (this) {
-            Inode inode = names.get(from);
+            Inode inode = inodesByPath.get(from);
             if (inode == null) {
                 throw new NoSuchFileException(from.toString());
             }
@@ -459,7 +459,7 @@ public final class FaultyDisk implements Disk {
     public void delete(Path file) throws IOException {
         beforeOperation(Operation.DELETE);
         synchronized (this) {
-            if (names.containsKey(file)) {
+            if (inodesByPath.containsKey(file)) {
                 applyNameChange(file, Map.of(file, Optional.empty()));
             }
             afterOperation();
@@ -477,9 +477,9 @@ public final class FaultyDisk implements Disk {
                     .getOrDefault(directory, List.of())
                     .forEach(change -> change.changes().forEach((path, inode) -> {
                         if (inode.isPresent()) {
-                            durableNames.put(path, inode.get());
+                            durableInodesByPath.put(path, inode.get());
                         } else {
-                            durableNames.remove(path);
+                            durableInodesByPath.remove(path);
                         }
                     }));
             pendingNameChanges.remove(directory);
@@ -511,7 +511,10 @@ public final class FaultyDisk implements Disk {
     }
 
     private long usedBytes() {
-        return names.values().stream().distinct().mapToLong(i -> i.length).sum();
+        return inodesByPath.values().stream()
+                .distinct()
+                .mapToLong(i -> i.length)
+                .sum();
     }
 
     private final class OpenFile implements DiskFile {
@@ -564,7 +567,7 @@ public final class FaultyDisk implements Disk {
             beforeOperation(Operation.WRITE);
             synchronized (FaultyDisk.this) {
                 requireOpen();
-                misdirects = operationCount == misdirectAt;
+                misdirectsCurrentWrite = operationCount == misdirectAtOperation;
                 long at = position;
                 for (int i = 0; i < count; i++) {
                     while (sources[i].hasRemaining()) {
@@ -586,7 +589,7 @@ public final class FaultyDisk implements Disk {
         }
 
         @Override
-        public OptionalInt directBlockBytes(long appendBytes) {
+        public OptionalInt directIoBlockBytes(long appendBytes) {
             synchronized (FaultyDisk.this) {
                 return directBlockBytes.isPresent() && random.nextInt(4) > 0 ? directBlockBytes : OptionalInt.empty();
             }
@@ -618,7 +621,7 @@ public final class FaultyDisk implements Disk {
         private void putBlocks(ByteBuffer blocks, int position, int blockBytes, boolean partly) throws IOException {
             synchronized (FaultyDisk.this) {
                 directWriteCount++;
-                misdirects = operationCount == misdirectAt;
+                misdirectsCurrentWrite = operationCount == misdirectAtOperation;
                 for (int at = position; blocks.hasRemaining(); at += blockBytes) {
                     if (partly && random.nextBoolean()) {
                         blocks.position(blocks.position() + blockBytes);
@@ -638,8 +641,8 @@ public final class FaultyDisk implements Disk {
             inode.dirtySectors.set(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             inode.unreadableSectors.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             for (int sector = at / SECTOR_BYTES; sector <= (at + bytes - 1) / SECTOR_BYTES; sector++) {
-                if (misdirects) {
-                    inode.misdirectTargets.put(sector, sector + misdirectSectors);
+                if (misdirectsCurrentWrite) {
+                    inode.misdirectTargets.put(sector, sector + misdirectDistanceSectors);
                 } else {
                     inode.misdirectTargets.remove(sector);
                 }

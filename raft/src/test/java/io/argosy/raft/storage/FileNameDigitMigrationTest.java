@@ -38,7 +38,7 @@ class FileNameDigitMigrationTest {
         return TestStores.open(disk, directory, CONFIG, random);
     }
 
-    private static void write(Disk disk, Path directory) throws IOException {
+    private static void writeLog(Disk disk, Path directory) throws IOException {
         try (DiskReplicaStore store = open(disk, directory)) {
             for (long i = 1; i <= ENTRIES; i++) {
                 appendAndSync(store, List.of(entry(i)));
@@ -55,7 +55,7 @@ class FileNameDigitMigrationTest {
     }
 
     /** The first files of the log, and what belongs to them. */
-    private static void rename(Disk disk, Path directory, char zero, long lastIndex) throws IOException {
+    private static void localizeFileNames(Disk disk, Path directory, char zero, long lastIndex) throws IOException {
         for (String name : disk.list(directory)) {
             if (name.matches("\\d{20}\\..*") && Long.parseLong(name.substring(0, 20)) <= lastIndex) {
                 disk.rename(directory.resolve(name), directory.resolve(localizeDigits(name, zero)));
@@ -93,8 +93,8 @@ class FileNameDigitMigrationTest {
     @ParameterizedTest
     @ValueSource(chars = {PERSIAN_ZERO, ARABIC_ZERO})
     void logWithLocalizedFileNamesIsFullyRead(char zero) throws IOException {
-        write(disk, DIRECTORY);
-        rename(disk, DIRECTORY, zero, ENTRIES);
+        writeLog(disk, DIRECTORY);
+        localizeFileNames(disk, DIRECTORY, zero, ENTRIES);
 
         assertLogIntact(disk, DIRECTORY);
     }
@@ -102,16 +102,16 @@ class FileNameDigitMigrationTest {
     @ParameterizedTest
     @ValueSource(chars = {PERSIAN_ZERO, ARABIC_ZERO})
     void logIsFullyReadAfterALocaleChange(char zero) throws IOException {
-        write(disk, DIRECTORY);
-        rename(disk, DIRECTORY, zero, ENTRIES / 2);
+        writeLog(disk, DIRECTORY);
+        localizeFileNames(disk, DIRECTORY, zero, ENTRIES / 2);
 
         assertLogIntact(disk, DIRECTORY);
     }
 
     @Test
     void logIsFullyReadAfterAnOlderVersionFailedToStart() throws IOException {
-        write(disk, DIRECTORY);
-        rename(disk, DIRECTORY, PERSIAN_ZERO, ENTRIES / 2);
+        writeLog(disk, DIRECTORY);
+        localizeFileNames(disk, DIRECTORY, PERSIAN_ZERO, ENTRIES / 2);
         LogDirectory files = new LogDirectory(
                 disk,
                 DIRECTORY,
@@ -127,8 +127,8 @@ class FileNameDigitMigrationTest {
 
     @Test
     void migrationSurvivesPowerLossDuringRenames() throws IOException {
-        write(disk, DIRECTORY);
-        rename(disk, DIRECTORY, PERSIAN_ZERO, ENTRIES / 2);
+        writeLog(disk, DIRECTORY);
+        localizeFileNames(disk, DIRECTORY, PERSIAN_ZERO, ENTRIES / 2);
         FaultyDisk before = disk;
         boolean lost = true;
         for (int operation = 1; lost; operation++) {
@@ -146,8 +146,8 @@ class FileNameDigitMigrationTest {
 
     @Test
     void twoFilesForTheSameIndexNeedManualRepair() throws IOException {
-        write(disk, DIRECTORY);
-        String name = LogSegment.name(1) + LogSegment.SUFFIX;
+        writeLog(disk, DIRECTORY);
+        String name = LogSegment.baseFileName(1) + LogSegment.SUFFIX;
         try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(localizeDigits(name, PERSIAN_ZERO)), true)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(disk.content(DIRECTORY.resolve(name)))}, 1, 0);
         }
@@ -161,8 +161,8 @@ class FileNameDigitMigrationTest {
     @Test
     void filesAreFoundInAnAsciiOnlyLocale(@TempDir Path directory) throws Exception {
         FileSystemDisk real = new FileSystemDisk();
-        write(real, directory);
-        rename(real, directory, PERSIAN_ZERO, ENTRIES / 2);
+        writeLog(real, directory);
+        localizeFileNames(real, directory, PERSIAN_ZERO, ENTRIES / 2);
         ProcessBuilder builder = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
                         "-cp",

@@ -62,7 +62,7 @@ class FileSystemDiskTest {
                 ReopeningReadChannel channel = new ReopeningReadChannel(path, StandardOpenOption.READ)) {
             assertThat(readOnce(file)).isEqualTo(ByteBuffer.wrap(content));
 
-            DirectIoFileReader.PageCacheProbe pageCache = DirectIoFileReader.pageCacheOf(channel);
+            DirectIoFileReader.PageCacheProbe pageCache = DirectIoFileReader.pageCacheProbeOf(channel);
             assertThat(pageCache.isCached(content.length / 2)).isFalse();
             assertThat(pageCache.isCached(content.length / 2)).isTrue();
         }

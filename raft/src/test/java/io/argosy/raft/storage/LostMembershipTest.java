@@ -81,9 +81,9 @@ class LostMembershipTest {
     }
 
     private void corruptHeaders(long firstIndexOfFile) {
-        Path file = DIRECTORY.resolve(LogSegment.name(firstIndexOfFile) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.baseFileName(firstIndexOfFile) + LogSegment.SUFFIX);
         disk.flipBits(file, 100, 4);
-        disk.flipBits(file, SegmentHeader.COPY_BYTES + 100, 4);
+        disk.flipBits(file, SegmentHeader.BYTES_PER_HEADER_COPY + 100, 4);
     }
 
     /** The file that holds the change is unreadable. */
@@ -196,7 +196,7 @@ class LostMembershipTest {
         long endBytes;
         long index;
         try (DiskReplicaStore store = open()) {
-            file = DIRECTORY.resolve(LogSegment.name(rollSegment(store)) + LogSegment.SUFFIX);
+            file = DIRECTORY.resolve(LogSegment.baseFileName(rollSegment(store)) + LogSegment.SUFFIX);
             store.runMaintenance();
             endBytes = store.log().sizeBytes();
             for (String name : disk.list(DIRECTORY)) {
@@ -225,14 +225,14 @@ class LostMembershipTest {
         long file = appendAndLoseMembership(secondMembership);
         try (DiskReplicaStore store = open()) {
             appendCommands(store, 1);
-            assertThat(store.log().repairRanges().get(0).from()).isEqualTo(file);
-            rewriteRange(store, store.log().repairRanges().get(0));
+            assertThat(store.log().rangesToRepair().get(0).from()).isEqualTo(file);
+            rewriteRange(store, store.log().rangesToRepair().get(0));
             assertThat(store.membership()).contains(initialMembership);
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(initialMembership);
             rollSegment(store);
-            for (IndexRange range : store.log().repairRanges()) {
+            for (IndexRange range : store.log().rangesToRepair()) {
                 rewriteRange(store, range); // begun while the change was thought to be before it
             }
         }
@@ -244,7 +244,7 @@ class LostMembershipTest {
     }
 
     private static void rewriteRange(DiskReplicaStore store, IndexRange range) throws IOException {
-        try (ReplacementSegment patch = store.beginReplacement(range, 1)) {
+        try (ReplacementSegment patch = store.beginReplacementSegment(range, 1)) {
             while (!patch.isComplete()) {
                 patch.add(List.of(command(patch.nextIndex())));
             }
@@ -281,7 +281,7 @@ class LostMembershipTest {
         FaultyDisk endIsLost = disk.copy();
         endIsLost.loseFile(DIRECTORY.resolve(DurableLogEndMark.FILE_NAME));
         endIsLost.list(DIRECTORY).stream()
-                .filter(name -> LogSegment.firstIndex(name).orElse(0L) >= lost)
+                .filter(name -> LogSegment.parseFirstIndex(name).orElse(0L) >= lost)
                 .forEach(name -> endIsLost.loseFile(DIRECTORY.resolve(name)));
         for (FaultyDisk disk : List.of(disk, endIsLost)) {
             for (int start = 0; start < 2; start++) {
@@ -319,7 +319,7 @@ class LostMembershipTest {
     }
 
     @Test
-    void patchWithAHigherTermThanFollowingEntriesIsRejected() throws IOException {
+    void replacementSegmentWithAHigherTermThanFollowingEntriesIsRejected() throws IOException {
         long lost;
         long behind;
         try (DiskReplicaStore store = open()) {
@@ -328,14 +328,14 @@ class LostMembershipTest {
             appendCommands(store, 1); // still the file that is written: it has no index yet, so that the start scans it
         }
         corruptHeaders(lost);
-        Path file = DIRECTORY.resolve(LogSegment.name(behind) + LogSegment.SUFFIX);
+        Path file = DIRECTORY.resolve(LogSegment.baseFileName(behind) + LogSegment.SUFFIX);
         for (int i = 0; i < 512; i++) {
             disk.flipBits(file, SegmentHeader.BYTES + i, 255);
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().termKnown(behind)).isFalse();
             assertThat(store.log().termKnown(behind + 1)).isTrue();
-            try (ReplacementSegment patch = store.beginReplacement(new IndexRange(lost, behind - 1), 1)) {
+            try (ReplacementSegment patch = store.beginReplacementSegment(new IndexRange(lost, behind - 1), 1)) {
                 while (!patch.isComplete()) {
                     patch.add(List.of(
                             LogEntry.of(patch.nextIndex(), 3, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]))));

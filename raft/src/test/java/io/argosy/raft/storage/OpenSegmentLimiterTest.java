@@ -29,19 +29,19 @@ class OpenSegmentLimiterTest {
     private static final int SEGMENT_BYTES = 10 << 10;
 
     /** Beside the segments: tail mark, memberships and the like. */
-    private static final int OTHER_FILES = 10;
+    private static final int NON_SEGMENT_FILES = 10;
 
     private final Random random = new Random(11);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final AtomicInteger openFiles = new AtomicInteger();
-    private final AtomicInteger mostOpenFiles = new AtomicInteger();
+    private final AtomicInteger peakOpenFiles = new AtomicInteger();
 
     private DiskReplicaStore open() throws IOException {
         Disk counted = new ForwardingDisk(disk) {
             @Override
             public DiskFile open(Path file, boolean create) throws IOException {
                 DiskFile opened = super.open(file, create);
-                mostOpenFiles.accumulateAndGet(openFiles.incrementAndGet(), Math::max);
+                peakOpenFiles.accumulateAndGet(openFiles.incrementAndGet(), Math::max);
                 return new ForwardingFile(opened) {
                     @Override
                     public void close() throws IOException {
@@ -93,8 +93,8 @@ class OpenSegmentLimiterTest {
             assertReadable(store, index);
         }
         store.close();
-        assertThat(mostOpenFiles.get())
-                .isBetween(OpenSegmentLimiter.FILES_MAX, OpenSegmentLimiter.FILES_MAX + OTHER_FILES);
+        assertThat(peakOpenFiles.get())
+                .isBetween(OpenSegmentLimiter.FILES_MAX, OpenSegmentLimiter.FILES_MAX + NON_SEGMENT_FILES);
         assertThat(openFiles).hasValue(0);
     }
 
@@ -110,7 +110,7 @@ class OpenSegmentLimiterTest {
             assertReadable(store, index);
         }
         store.close();
-        assertThat(mostOpenFiles.get()).isLessThanOrEqualTo(OpenSegmentLimiter.FILES_MAX + OTHER_FILES);
+        assertThat(peakOpenFiles.get()).isLessThanOrEqualTo(OpenSegmentLimiter.FILES_MAX + NON_SEGMENT_FILES);
     }
 
     @Test
@@ -158,7 +158,7 @@ class OpenSegmentLimiterTest {
         append(store, 30);
         LogSegment dropped = new LogSegment(
                 disk,
-                DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX),
+                DIRECTORY.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX),
                 new SegmentHeader(1, 1, 0, SegmentHeader.PreviousSegment.NONE, Optional.empty()),
                 new SegmentIndex());
         assertThat(dropped.acquire()).isTrue();
@@ -175,7 +175,7 @@ class OpenSegmentLimiterTest {
     void deletedFileMarksOnlyItsSegmentAsCorrupt() throws IOException {
         DiskReplicaStore store = open();
         append(store, 300);
-        disk.delete(DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX));
+        disk.delete(DIRECTORY.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX));
 
         assertThatThrownBy(() -> store.log().read(1, 1)).isInstanceOf(CorruptEntryException.class);
 
@@ -184,7 +184,7 @@ class OpenSegmentLimiterTest {
             assertThat(damage.detail()).contains("missing");
         });
         assertReadable(store, store.log().corruptRanges().get(0).toIndex() + 1);
-        assertThat(store.log().repairRanges()).hasSize(1);
+        assertThat(store.log().rangesToRepair()).hasSize(1);
         store.close();
     }
 }

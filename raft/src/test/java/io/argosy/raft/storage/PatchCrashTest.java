@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import static io.argosy.raft.storage.TestStores.appendAndSync;
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -41,7 +41,7 @@ class PatchCrashTest {
     /** A log of several files, with terms that change, a membership in the middle and a truncation. */
     private DiskReplicaStore writeSampleLog() throws IOException {
         DiskReplicaStore store = open(disk);
-        Membership members = joinAlone(store, new UUID(7, 7));
+        Membership members = joinSingleMemberGroup(store, new UUID(7, 7));
         entries.add(LogEntry.of(1, 0, EntryType.CONFIG, members.encode()));
         for (int i = 0; i < 40; i++) {
             if (i == 25) {
@@ -72,11 +72,11 @@ class PatchCrashTest {
     private void repair(DiskReplicaStore store) throws IOException {
         while (!store.log().corruptRanges().isEmpty()
                 || !store.log().degradedFiles().isEmpty()) {
-            if (store.log().repairRanges().isEmpty()) {
+            if (store.log().rangesToRepair().isEmpty()) {
                 store.rollIfCorrupt();
             }
-            IndexRange range = store.log().repairRanges().get(0);
-            try (ReplacementSegment patch = store.beginReplacement(range, termOf(range.from() - 1))) {
+            IndexRange range = store.log().rangesToRepair().get(0);
+            try (ReplacementSegment patch = store.beginReplacementSegment(range, termOf(range.from() - 1))) {
                 while (!patch.isComplete()) {
                     patch.add(List.of(entries.get((int) patch.nextIndex() - 1)));
                 }
@@ -214,13 +214,13 @@ class PatchCrashTest {
     }
 
     @Test
-    void restoringALostSpareCopyIsAtomic() throws IOException {
+    void repairOfOneCorruptHeaderCopyIsAtomic() throws IOException {
         assertCrashSafe("spare", 1, (d, file) -> d.flipBits(file, 20, 8));
     }
 
     /** A patch that is corrupted or truncated before its insertion must again be reported as corruption. */
     @Test
-    void corruptPatchIsNeverServed() throws IOException {
+    void corruptReplacementSegmentIsNeverServed() throws IOException {
         writeSampleLog().close();
         FaultyDisk intact = disk;
         for (int at = 0; at < 15_000; at += 61) {
@@ -233,13 +233,13 @@ class PatchCrashTest {
                 corrupted.flipBits(DIRECTORY.resolve(segmentFiles(corrupted).get(1)), SegmentHeader.BYTES + 3000, 8);
                 DiskReplicaStore store = open(corrupted);
                 readAll(store);
-                IndexRange range = store.log().repairRanges().get(0);
-                try (ReplacementSegment patch = store.beginReplacement(range, termOf(range.from() - 1))) {
+                IndexRange range = store.log().rangesToRepair().get(0);
+                try (ReplacementSegment patch = store.beginReplacementSegment(range, termOf(range.from() - 1))) {
                     patch.add(entries.subList((int) range.from() - 1, (int) range.to()));
                     patch.seal();
                     Path file = DIRECTORY
                             .resolve(ReplacementSegment.DIRECTORY)
-                            .resolve(LogSegment.name(range.from()) + LogSegment.SUFFIX);
+                            .resolve(LogSegment.baseFileName(range.from()) + LogSegment.SUFFIX);
                     if (at >= corrupted.content(file).length) {
                         continue;
                     }
@@ -267,16 +267,16 @@ class PatchCrashTest {
     @ParameterizedTest
     @ValueSource(strings = {"0", "01", "02", "1", "12", "012", "all"})
     void truncationOfALogThatLostFilesIsAllOrNothing(String lost) throws IOException {
-        truncatesAtEveryOperation(lost, 0);
+        assertTruncationIsCrashSafe(lost, 0);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "01", "all"})
     void truncationOfATrimmedLogThatLostFilesIsAllOrNothing(String lost) throws IOException {
-        truncatesAtEveryOperation(lost, 12);
+        assertTruncationIsCrashSafe(lost, 12);
     }
 
-    private void truncatesAtEveryOperation(String lost, long trimTo) throws IOException {
+    private void assertTruncationIsCrashSafe(String lost, long trimTo) throws IOException {
         long first;
         try (DiskReplicaStore store = writeSampleLog()) {
             store.log().trim(trimTo);
@@ -294,7 +294,7 @@ class PatchCrashTest {
         boolean sawOld = false;
         Set<Long> indexes = new TreeSet<>(List.of((long) before.size()));
         for (String name : logs) {
-            long begins = LogSegment.firstIndex(name).orElseThrow();
+            long begins = LogSegment.parseFirstIndex(name).orElseThrow();
             indexes.addAll(List.of(begins - 1, begins, begins + 1));
         }
         // Entry 1 comes from the store's identity.
@@ -353,7 +353,7 @@ class PatchCrashTest {
 
     private static void corruptHeaders(FaultyDisk where, String name) {
         where.flipBits(DIRECTORY.resolve(name), 20, 8);
-        where.flipBits(DIRECTORY.resolve(name), SegmentHeader.COPY_BYTES + 20, 8);
+        where.flipBits(DIRECTORY.resolve(name), SegmentHeader.BYTES_PER_HEADER_COPY + 20, 8);
     }
 
     /** Bodies below a snapshot come one file at a time, newest first (D2). */
@@ -395,7 +395,7 @@ class PatchCrashTest {
     }
 
     private void prepend(DiskReplicaStore store, long from, long to) throws IOException {
-        try (ReplacementSegment patch = store.beginReplacement(new IndexRange(from, to), termOf(from - 1))) {
+        try (ReplacementSegment patch = store.beginReplacementSegment(new IndexRange(from, to), termOf(from - 1))) {
             patch.add(entries.subList((int) from - 1, (int) to));
             patch.seal();
             assertThat(store.insertSegment(patch)).isTrue();

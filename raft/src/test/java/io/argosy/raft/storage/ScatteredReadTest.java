@@ -1,7 +1,7 @@
 package io.argosy.raft.storage;
 
 import static io.argosy.raft.storage.TestStores.appendAndSync;
-import static io.argosy.raft.storage.TestStores.joinAlone;
+import static io.argosy.raft.storage.TestStores.joinSingleMemberGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,9 +41,9 @@ class ScatteredReadTest {
 
     /** Four segments of entries of 0 to 100,000 bytes, most of them small, some of them written twice. */
     @BeforeEach
-    void write() throws IOException {
+    void writeLog() throws IOException {
         store = open();
-        Membership membership = joinAlone(store, UUID.randomUUID());
+        Membership membership = joinSingleMemberGroup(store, UUID.randomUUID());
         payloads.add(bytesOf(membership.encode()));
         while (store.log().sizeBytes() < 4L * SEGMENT_BYTES) {
             append(1 + random.nextInt(20));
@@ -151,9 +151,9 @@ class ScatteredReadTest {
         }
         int place = damaged;
         forEachCopy(damaged, (file, at) -> {
-            disk.unreadable(file, at + 5_000, 1);
+            disk.makeUnreadable(file, at + 5_000, 1);
             // One of the two copies of the header.
-            disk.unreadable(file, 0, 1);
+            disk.makeUnreadable(file, 0, 1);
         });
         long[] indexes = LongStream.rangeClosed(1, damaged + 5L).toArray();
         ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class SegmentDumpTest {
 
     private static final Path DIRECTORY = Path.of("/store");
-    private static final Path FILE = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
+    private static final Path FILE = DIRECTORY.resolve(LogSegment.baseFileName(1) + LogSegment.SUFFIX);
 
     private final FaultyDisk disk = new FaultyDisk(new Random(3));
 
@@ -28,9 +28,10 @@ class SegmentDumpTest {
         return items;
     }
 
-    private void write() throws IOException {
+    private void writeSegment() throws IOException {
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(1 << 20);
-        DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, DIRECTORY, config, UUID::randomUUID);
+        DiskReplicaStore store =
+                DiskReplicaStore.openWithoutMaintenanceThread(disk, DIRECTORY, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
         appendAndSync(
                 store,
@@ -45,7 +46,7 @@ class SegmentDumpTest {
 
     @Test
     void listsAllItemsInFileOrder() throws IOException {
-        write();
+        writeSegment();
 
         List<SegmentDump.DumpItem> items = dump();
 
@@ -65,7 +66,7 @@ class SegmentDumpTest {
 
     @Test
     void bytesAfterTheLastRecordAreNotCorruption() throws IOException {
-        write();
+        writeSegment();
         int end = disk.content(FILE).length;
         try (Disk.DiskFile file = disk.open(FILE, false)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(new byte[] {1, 2, 3})}, 1, end + 5_000L);
@@ -79,7 +80,7 @@ class SegmentDumpTest {
 
     @Test
     void reportsCorruptionAndContinuesAfterIt() throws IOException {
-        write();
+        writeSegment();
         disk.flipBits(FILE, SegmentHeader.BYTES + 300, 1);
         disk.flipBits(FILE, SegmentHeader.BYTES + 1024 + 3, 1);
 

@@ -59,7 +59,8 @@ class SnapshotStoreTest {
     }
 
     private DiskReplicaStore open(Disk disk) throws IOException {
-        return DiskReplicaStore.openWithoutThread(disk, DIRECTORY, TestStores.fsyncConfig(12 << 10), this::uuid);
+        return DiskReplicaStore.openWithoutMaintenanceThread(
+                disk, DIRECTORY, TestStores.fsyncConfig(12 << 10), this::uuid);
     }
 
     /** A store with a log of several segments, the last entries of which the group gave up. */
@@ -89,7 +90,7 @@ class SnapshotStoreTest {
     }
 
     private ByteBuffer bytes(FileChunk part) {
-        return ByteBuffer.wrap(contents.get(part.file()), (int) part.offset(), part.bytes());
+        return ByteBuffer.wrap(contents.get(part.fileIndex()), (int) part.offset(), part.bytes());
     }
 
     private void requireIntact(Disk disk, Path directory) throws IOException {
@@ -294,7 +295,7 @@ class SnapshotStoreTest {
             }
         }
 
-        OutgoingSnapshot offered = store.offerSnapshot(55);
+        OutgoingSnapshot offered = store.prepareOutgoingSnapshot(55);
 
         assertThat(offered.manifest().index()).isEqualTo(55);
         assertThat(offered.manifest().term()).isEqualTo(1);
@@ -304,7 +305,7 @@ class SnapshotStoreTest {
         assertThatThrownBy(() -> offered.read(3, 700, 1401)).isInstanceOf(IllegalArgumentException.class);
         offered.close();
         assertThat(disk.list(directory)).isEmpty();
-        assertThatThrownBy(() -> store.offerSnapshot(61)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> store.prepareOutgoingSnapshot(61)).isInstanceOf(IOException.class);
     }
 
     /** R25: the log of the replica that installs it begins after its index; later memberships come as entries. */
@@ -326,7 +327,7 @@ class SnapshotStoreTest {
 
     private static IndexedMembership offeredMembership(DiskReplicaStore store, long index) throws IOException {
         store.checkpointDirectory();
-        try (OutgoingSnapshot offered = store.offerSnapshot(index)) {
+        try (OutgoingSnapshot offered = store.prepareOutgoingSnapshot(index)) {
             return offered.manifest().config().orElseThrow();
         }
     }

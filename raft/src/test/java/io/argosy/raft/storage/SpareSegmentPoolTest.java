@@ -52,7 +52,7 @@ class SpareSegmentPoolTest {
         assertThat(store.log().corruptRanges()).isEmpty();
     }
 
-    private List<String> files(String suffix) {
+    private List<String> filesWithSuffix(String suffix) {
         return disk.list(DIRECTORY).stream()
                 .filter(name -> name.endsWith(suffix))
                 .toList();
@@ -63,19 +63,19 @@ class SpareSegmentPoolTest {
         DiskReplicaStore store = open();
         append(store, 40);
         store.log().trim(30);
-        while (files(SpareSegmentPool.SUFFIX).size() > 2) {
+        while (filesWithSuffix(SpareSegmentPool.SUFFIX).size() > 2) {
             store.runMaintenance();
         }
         String active = lastSegmentFile();
         while (lastSegmentFile().equals(active)) {
             append(store, 1);
         }
-        assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
+        assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).hasSize(1);
         return store;
     }
 
     private String lastSegmentFile() {
-        List<String> logs = files(LogSegment.SUFFIX);
+        List<String> logs = filesWithSuffix(LogSegment.SUFFIX);
         return logs.get(logs.size() - 1);
     }
 
@@ -124,7 +124,7 @@ class SpareSegmentPoolTest {
         store.log().trim(12);
 
         assertThat(store.log().firstIndex()).isGreaterThan(1);
-        assertThat(files(SpareSegmentPool.SUFFIX)).isEmpty();
+        assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).isEmpty();
         append(store, 40);
         while (!reading.isDone()) {
             reading.step(1 << 20);
@@ -155,7 +155,7 @@ class SpareSegmentPoolTest {
                 assertThat(spareBytesOnDisk()).isEqualTo(spares.sizeBytes());
                 before = spares.sizeBytes();
             }
-            assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(files);
+            assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).hasSize(files);
         }
         assertThat(spares.shrinkSurplusFile(2, 0, Long.MAX_VALUE)).isFalse();
         assertThat(spares.shrinkSurplusFile(0, 0, Long.MAX_VALUE)).isFalse();
@@ -167,7 +167,7 @@ class SpareSegmentPoolTest {
     }
 
     private long spareBytesOnDisk() {
-        return files(SpareSegmentPool.SUFFIX).stream()
+        return filesWithSuffix(SpareSegmentPool.SUFFIX).stream()
                 .mapToLong(name -> disk.content(DIRECTORY.resolve(name)).length)
                 .sum();
     }
@@ -176,7 +176,7 @@ class SpareSegmentPoolTest {
     void deletedSpareFileIsTolerated() throws IOException {
         openAndRecycleSegments().close();
         DiskReplicaStore store = open();
-        disk.delete(DIRECTORY.resolve(files(SpareSegmentPool.SUFFIX).get(0)));
+        disk.delete(DIRECTORY.resolve(filesWithSuffix(SpareSegmentPool.SUFFIX).get(0)));
 
         append(store, 60);
         store.runMaintenance();
@@ -189,13 +189,13 @@ class SpareSegmentPoolTest {
     void sparesFromBeforeARestartAreReusedAndReleased() throws IOException {
         openAndRecycleSegments().close();
         DiskReplicaStore store = open();
-        assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
+        assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).hasSize(1);
         long logBytes = store.log().sizeBytes();
 
         assertThat(store.log().deleteSpareSegments()).isTrue();
 
         assertThat(store.log().deleteSpareSegments()).isFalse();
-        assertThat(files(SpareSegmentPool.SUFFIX)).isEmpty();
+        assertThat(filesWithSuffix(SpareSegmentPool.SUFFIX)).isEmpty();
         assertThat(store.log().sizeBytes()).isEqualTo(logBytes);
         append(store, 40);
         assertLogIntact(store);

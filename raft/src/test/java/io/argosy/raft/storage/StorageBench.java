@@ -31,7 +31,7 @@ final class StorageBench {
         System.out.println("entries  bytes  keeper   batches/s     MB/s   p50 us   p99 us  max us");
         for (int[] shape : new int[][] {{1, 3900}, {64, 1024}, {1024, 1024}, {16, 65536}}) {
             for (boolean keeper : new boolean[] {false, true}) {
-                row(root, shape[0], shape[1], keeper, nanosPerRow);
+                measureAppends(root, shape[0], shape[1], keeper, nanosPerRow);
             }
         }
         measureOpenTime(root);
@@ -41,7 +41,8 @@ final class StorageBench {
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(segmentBytes);
         return keeper
                 ? DiskReplicaStore.open(new FileSystemDisk(), directory, config, UUID::randomUUID)
-                : DiskReplicaStore.openWithoutThread(new FileSystemDisk(), directory, config, UUID::randomUUID);
+                : DiskReplicaStore.openWithoutMaintenanceThread(
+                        new FileSystemDisk(), directory, config, UUID::randomUUID);
     }
 
     private static List<LogEntry> batch(long from, int count, ByteBuffer payload, int crc) {
@@ -52,7 +53,7 @@ final class StorageBench {
         return result;
     }
 
-    private static void row(Path root, int count, int bytes, boolean keeper, long nanos) throws IOException {
+    private static void measureAppends(Path root, int count, int bytes, boolean keeper, long nanos) throws IOException {
         Path directory = root.resolve("bench-" + UUID.randomUUID());
         ByteBuffer payload = ByteBuffer.allocate(bytes);
         Arrays.fill(payload.array(), (byte) 7);
@@ -99,17 +100,17 @@ final class StorageBench {
                 appendAndSync(store, batch(store.log().lastIndex() + 1, 128, payload, crc));
             }
         }
-        time("open 4 GiB, 16 segments with indexes", directory);
+        printOpenTime("open 4 GiB, 16 segments with indexes", directory);
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.filter(f -> f.toString().endsWith(".index")).toList()) {
                 Files.delete(file);
             }
         }
-        time("open 4 GiB, all indexes lost", directory);
+        printOpenTime("open 4 GiB, all indexes lost", directory);
         TestFiles.deleteRecursively(directory);
     }
 
-    private static void time(String what, Path directory) throws IOException {
+    private static void printOpenTime(String what, Path directory) throws IOException {
         long before = System.nanoTime();
         try (DiskReplicaStore store = open(directory, false, 256L << 20)) {
             System.out.printf(

@@ -22,12 +22,12 @@ public final class TestStores {
 
     public static DiskReplicaStore open(
             Disk disk, Path directory, RaftConfig.StorageConfig config, RandomGenerator random) throws IOException {
-        return DiskReplicaStore.openWithoutThread(
+        return DiskReplicaStore.openWithoutMaintenanceThread(
                 disk, directory, config, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 
     /** Makes the store replica 1, the only member of the group, and returns that membership. */
-    public static Membership joinAlone(DiskReplicaStore store, UUID group) throws IOException {
+    public static Membership joinSingleMemberGroup(DiskReplicaStore store, UUID group) throws IOException {
         Membership membership = new Membership(group, List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.joinGroup("g", membership);
         return membership;

@@ -47,23 +47,23 @@ import org.junit.jupiter.api.Test;
 
 class GrpcPeerTransportTest {
 
-    private static final ReplicaId ONE = new ReplicaId(1);
-    private static final ReplicaId TWO = new ReplicaId(2);
+    private static final ReplicaId REPLICA_ONE = new ReplicaId(1);
+    private static final ReplicaId REPLICA_TWO = new ReplicaId(2);
     private static final ClusterSecret SECRET = secret("a secret for tests only");
 
     private final Map<ReplicaId, InetSocketAddress> addresses =
-            new HashMap<>(Map.of(ONE, FreePort.address(), TWO, FreePort.address()));
+            new HashMap<>(Map.of(REPLICA_ONE, FreePort.address(), REPLICA_TWO, FreePort.address()));
     private final Map<ReplicaId, Duration> clockSkews = new HashMap<>();
-    private final RaftMember firstMember = new RaftMember(ONE, new UUID(1, 1));
-    private final RaftMember secondMember = new RaftMember(TWO, new UUID(2, 2));
+    private final RaftMember firstMember = new RaftMember(REPLICA_ONE, new UUID(1, 1));
+    private final RaftMember secondMember = new RaftMember(REPLICA_TWO, new UUID(2, 2));
     private final Membership group = new Membership(new UUID(7, 7), List.of(firstMember, secondMember));
-    private final List<PeerTransport> started = new ArrayList<>();
-    private final RecordingListener atOne = new RecordingListener(firstMember);
-    private final RecordingListener atTwo = new RecordingListener(secondMember);
+    private final List<PeerTransport> startedTransports = new ArrayList<>();
+    private final RecordingListener firstListener = new RecordingListener(firstMember);
+    private final RecordingListener secondListener = new RecordingListener(secondMember);
 
     @AfterEach
     void close() {
-        started.forEach(PeerTransport::close);
+        startedTransports.forEach(PeerTransport::close);
     }
 
     private static ClusterSecret secret(String text) {
@@ -95,7 +95,7 @@ class GrpcPeerTransportTest {
                 new MajorityWallClock(() -> Instant.now().plus(ahead), System::nanoTime),
                 new DeferredServiceRegistry());
         transport.start(listener);
-        started.add(transport);
+        startedTransports.add(transport);
         return transport;
     }
 
@@ -123,7 +123,7 @@ class GrpcPeerTransportTest {
     @Test
     @Tag("R62")
     void replicaDetectsItsOwnClockSkew() {
-        clockSkews.put(TWO, Duration.ofDays(1));
+        clockSkews.put(REPLICA_TWO, Duration.ofDays(1));
         RaftMember third = new RaftMember(new ReplicaId(3), UUID.randomUUID());
         addresses.put(third.id(), FreePort.address());
         Membership three = new Membership(group.groupUuid(), List.of(firstMember, secondMember, third));
@@ -133,26 +133,26 @@ class GrpcPeerTransportTest {
 
         all.forEach(transport -> transport.joinGroup(three));
 
-        await().until(() -> all.get(1).hasWrongClock());
-        assertThat(all.get(0).hasWrongClock()).isFalse();
-        assertThat(all.get(2).hasWrongClock()).isFalse();
+        await().until(() -> all.get(1).isLocalClockSkewed());
+        assertThat(all.get(0).isLocalClockSkewed()).isFalse();
+        assertThat(all.get(2).isLocalClockSkewed()).isFalse();
     }
 
     @Test
     void everyKindOfMessageArrivesAsItWasSent() {
-        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
-        start(secondMember, SECRET, atTwo).joinGroup(group);
+        GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
+        start(secondMember, SECRET, secondListener).joinGroup(group);
         transport.joinGroup(group);
-        awaitOpen(atOne);
+        awaitOpen(firstListener);
 
         await().until(() -> {
-            transport.send(TWO, new RaftMessage.TimeoutNow(1));
-            return !atTwo.received.isEmpty();
+            transport.send(REPLICA_TWO, new RaftMessage.TimeoutNow(1));
+            return !secondListener.received.isEmpty();
         });
-        sampleMessages().forEach(message -> transport.send(TWO, message));
+        sampleMessages().forEach(message -> transport.send(REPLICA_TWO, message));
 
-        await().until(() -> atTwo.messages().containsAll(sampleMessages()));
-        assertThat(atTwo.received).allMatch(from -> from.replica().equals(ONE));
+        await().until(() -> secondListener.messages().containsAll(sampleMessages()));
+        assertThat(secondListener.received).allMatch(from -> from.replica().equals(REPLICA_ONE));
         assertThat(sampleMessages().stream().map(RaftMessage::getClass).distinct())
                 .hasSize(RaftMessage.class.getPermittedSubclasses().length);
     }
@@ -161,36 +161,38 @@ class GrpcPeerTransportTest {
     @Test
     void clonedPeerIsRejectedUntilTheOriginalIsGone() {
         RecordingListener atCopy = new RecordingListener(secondMember);
-        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport one = start(firstMember, SECRET, firstListener);
         GrpcPeerTransport two = start(secondMember, SECRET, new RecordingListener(secondMember));
         one.joinGroup(group);
         two.joinGroup(group);
-        awaitOpen(atOne);
+        awaitOpen(firstListener);
 
         GrpcPeerTransport copy = start(secondMember, SECRET, atCopy, FreePort.address());
         copy.joinGroup(group);
 
-        await().until(() -> copy.duplicateRejection().isPresent());
-        assertThat(copy.duplicateRejection().orElseThrow()).contains("two processes run with the data of replica 2");
+        await().until(() -> copy.duplicateProcessRejectionReason().isPresent());
+        assertThat(copy.duplicateProcessRejectionReason().orElseThrow())
+                .contains("two processes run with the data of replica 2");
         assertThat(atCopy.sessions).isEmpty();
         // One stream may be rejected before the thread of the other has counted the copy.
-        await().untilAsserted(() -> assertThat(one.duplicateCount()).isEqualTo(1));
-        assertThat(one.recentDuplicates())
-                .containsExactly(copy.duplicateRejection().orElseThrow());
+        await().untilAsserted(() -> assertThat(one.duplicateProcessCount()).isEqualTo(1));
+        assertThat(one.recentDuplicateProcesses())
+                .containsExactly(copy.duplicateProcessRejectionReason().orElseThrow());
         await().until(() -> {
-            two.send(ONE, new RaftMessage.TimeoutNow(1));
-            return !atOne.received.isEmpty();
+            two.send(REPLICA_ONE, new RaftMessage.TimeoutNow(1));
+            return !firstListener.received.isEmpty();
         });
         two.close();
         awaitOpen(atCopy);
         // The control stream may report its last rejection after the append stream has opened.
-        await().untilAsserted(() -> assertThat(copy.duplicateRejection()).isEmpty());
+        await().untilAsserted(
+                        () -> assertThat(copy.duplicateProcessRejectionReason()).isEmpty());
     }
 
     /** Which of the two is dialled first must not matter. */
     @Test
     void clonedPeerIsRejectedOnceTheOriginalReturns() {
-        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
         RecordingListener atCopy = new RecordingListener(secondMember);
         GrpcPeerTransport copy = start(secondMember, SECRET, atCopy, FreePort.address());
         transport.joinGroup(group);
@@ -199,27 +201,27 @@ class GrpcPeerTransportTest {
 
         start(secondMember, SECRET, new RecordingListener(secondMember)).joinGroup(group);
 
-        await().until(() -> copy.duplicateRejection().isPresent());
+        await().until(() -> copy.duplicateProcessRejectionReason().isPresent());
     }
 
     @Test
     void entriesArriveWholeAndInOrder() {
-        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
-        start(secondMember, SECRET, atTwo).joinGroup(group);
+        GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
+        start(secondMember, SECRET, secondListener).joinGroup(group);
         transport.joinGroup(group);
-        awaitOpen(atOne);
+        awaitOpen(firstListener);
         int appends = 300;
 
         for (int i = 0; i < appends; i++) {
             long index = i * 2L + 1;
             List<LogEntry> entries = List.of(entry(index, "x".repeat(i * 101)), entry(index + 1, ""));
-            transport.send(TWO, new RaftMessage.AppendRequest(3, index - 1, 3, 0, 1, entries, false));
+            transport.send(REPLICA_TWO, new RaftMessage.AppendRequest(3, index - 1, 3, 0, 1, entries, false));
         }
 
-        await().until(() -> atTwo.received.size() == appends);
+        await().until(() -> secondListener.received.size() == appends);
         for (int i = 0; i < appends; i++) {
             RaftMessage.AppendRequest append =
-                    (RaftMessage.AppendRequest) atTwo.messages().get(i);
+                    (RaftMessage.AppendRequest) secondListener.messages().get(i);
             assertThat(append.prevIndex()).isEqualTo(i * 2L);
             assertThat(append.entries()).hasSize(2);
             assertThat(append.entries().get(0).payload())
@@ -230,19 +232,20 @@ class GrpcPeerTransportTest {
     @Test
     void messagesAreEncryptedInTransit() throws Exception {
         String text = "a message that is meant for others. ".repeat(100);
-        InetSocketAddress target = address(TWO);
+        InetSocketAddress target = address(REPLICA_TWO);
         try (RecordingProxy proxy = new RecordingProxy(target)) {
-            addresses.put(TWO, proxy.address());
+            addresses.put(REPLICA_TWO, proxy.address());
             GrpcPeerTransport transport = start(firstMember, SECRET, new RecordingListener(firstMember));
-            start(secondMember, SECRET, atTwo, target).joinGroup(group);
+            start(secondMember, SECRET, secondListener, target).joinGroup(group);
             transport.joinGroup(group);
 
             await().until(() -> {
-                transport.send(TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
-                return !atTwo.received.isEmpty();
+                transport.send(
+                        REPLICA_TWO, new RaftMessage.AppendRequest(3, 0, 2, 0, 1, List.of(entry(1, text)), false));
+                return !secondListener.received.isEmpty();
             });
 
-            assertThat(proxy.bytes()).isGreaterThan(text.length());
+            assertThat(proxy.recordedByteCount()).isGreaterThan(text.length());
             assertThat(proxy.hasSeen("a message")).isFalse();
         }
     }
@@ -267,38 +270,42 @@ class GrpcPeerTransportTest {
 
     @Test
     void peerWithAWrongSecretIsRejected() {
-        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
-        GrpcPeerTransport two = start(secondMember, secret("not the same secret"), atTwo);
+        GrpcPeerTransport one = start(firstMember, SECRET, firstListener);
+        GrpcPeerTransport two = start(secondMember, secret("not the same secret"), secondListener);
         one.joinGroup(group);
         two.joinGroup(group);
 
-        assertThatThrownBy(() -> one.describeStore(TWO).join()).hasMessageContaining("UNAUTHENTICATED");
-        assertThatThrownBy(() -> two.adoptGroup(ONE, "g1", group).join()).hasMessageContaining("UNAUTHENTICATED");
-        assertThat(atOne.sessions).isEmpty();
-        assertThat(atTwo.sessions).isEmpty();
-        assertThat(atOne.adoptedMemberships).isEmpty();
-        await().until(() -> two.peerRejection().isPresent());
-        assertThat(two.peerRejection().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
+        assertThatThrownBy(() -> one.describeStore(REPLICA_TWO).join()).hasMessageContaining("UNAUTHENTICATED");
+        assertThatThrownBy(() ->
+                        two.requestPeerToJoinGroup(REPLICA_ONE, "g1", group).join())
+                .hasMessageContaining("UNAUTHENTICATED");
+        assertThat(firstListener.sessions).isEmpty();
+        assertThat(secondListener.sessions).isEmpty();
+        assertThat(firstListener.adoptedMemberships).isEmpty();
+        await().until(() -> two.peerRejectionReason().isPresent());
+        assertThat(two.peerRejectionReason().orElseThrow()).contains("replica 1", "UNAUTHENTICATED");
     }
 
     @Test
     void describeStoreAndAdoptGroupRequestsReachThePeer() {
         GrpcPeerTransport one = start(firstMember, SECRET, new RecordingListener(firstMember));
-        start(secondMember, SECRET, atTwo);
+        start(secondMember, SECRET, secondListener);
 
-        StoreDescription before = one.describeStore(TWO).join();
-        one.adoptGroup(TWO, "g1", group).join();
+        StoreDescription before = one.describeStore(REPLICA_TWO).join();
+        one.requestPeerToJoinGroup(REPLICA_TWO, "g1", group).join();
 
         assertThat(before).isEqualTo(new StoreDescription(secondMember, Optional.empty()));
-        assertThat(one.describeStore(TWO).join()).isEqualTo(new StoreDescription(secondMember, Optional.of(group)));
-        assertThatThrownBy(() -> one.adoptGroup(TWO, "other", group).join())
+        assertThat(one.describeStore(REPLICA_TWO).join())
+                .isEqualTo(new StoreDescription(secondMember, Optional.of(group)));
+        assertThatThrownBy(() ->
+                        one.requestPeerToJoinGroup(REPLICA_TWO, "other", group).join())
                 .hasMessageContaining("FAILED_PRECONDITION: not other");
     }
 
     /** Opens a raw stream, sends the frames, and returns the status with which the stream ends. */
     private Status streamCloseStatus(StreamOpen.Builder open, RaftFrame... more) {
         PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(60));
-        ManagedChannel channel = prover.connect(address(ONE), 1 << 20);
+        ManagedChannel channel = prover.connect(address(REPLICA_ONE), 1 << 20);
         try {
             prover.authenticate(channel).join();
             CompletableFuture<Status> ended = new CompletableFuture<>();
@@ -326,7 +333,7 @@ class GrpcPeerTransportTest {
         }
     }
 
-    private StreamOpen.Builder streamOpen() {
+    private StreamOpen.Builder streamOpenMessage() {
         return StreamOpen.newBuilder()
                 .setVersion(1)
                 .setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
@@ -342,28 +349,28 @@ class GrpcPeerTransportTest {
 
     @Test
     void mismatchedStreamHandshakeIsRejectedWithTheReason() {
-        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
-        assertThat(rejectionOf(streamOpen())).contains("FAILED_PRECONDITION", "belongs to no group yet");
+        GrpcPeerTransport one = start(firstMember, SECRET, firstListener);
+        assertThat(rejectionOf(streamOpenMessage())).contains("FAILED_PRECONDITION", "belongs to no group yet");
         one.joinGroup(group);
         UUID other = new UUID(8, 8);
 
-        assertThat(rejectionOf(streamOpen().setGroupUuid(RaftFrameCodec.encode(other))))
+        assertThat(rejectionOf(streamOpenMessage().setGroupUuid(RaftFrameCodec.encode(other))))
                 .contains(
                         "PERMISSION_DENIED", other.toString(), group.groupUuid().toString());
-        assertThat(rejectionOf(streamOpen().setFromStoreUuid(RaftFrameCodec.encode(other))))
+        assertThat(rejectionOf(streamOpenMessage().setFromStoreUuid(RaftFrameCodec.encode(other))))
                 .contains(
                         "PERMISSION_DENIED",
                         other.toString(),
                         secondMember.storeUuid().toString());
-        assertThat(rejectionOf(streamOpen().setVersion(2))).contains("FAILED_PRECONDITION", "version 1, not 2");
-        assertThat(rejectionOf(streamOpen().setToId(3))).contains("FAILED_PRECONDITION", "as replica 3");
-        assertThat(rejectionOf(streamOpen().setFromId(0))).contains("FAILED_PRECONDITION");
-        assertThat(atOne.received).isEmpty();
+        assertThat(rejectionOf(streamOpenMessage().setVersion(2))).contains("FAILED_PRECONDITION", "version 1, not 2");
+        assertThat(rejectionOf(streamOpenMessage().setToId(3))).contains("FAILED_PRECONDITION", "as replica 3");
+        assertThat(rejectionOf(streamOpenMessage().setFromId(0))).contains("FAILED_PRECONDITION");
+        assertThat(firstListener.received).isEmpty();
     }
 
     @Test
     void corruptEntryClosesTheStreamAndIsNotDelivered() {
-        start(firstMember, SECRET, atOne).joinGroup(group);
+        start(firstMember, SECRET, firstListener).joinGroup(group);
         RaftFrame good = RaftFrameCodec.encode(
                 new RaftMessage.AppendRequest(3, 0, 0, 0, 1, List.of(entry(1, "payload")), false));
         byte[] entries = good.getAppendRequest().getEntries().toByteArray();
@@ -373,43 +380,44 @@ class GrpcPeerTransportTest {
                         .setEntries(com.google.protobuf.ByteString.copyFrom(entries)))
                 .build();
 
-        Status status = streamCloseStatus(streamOpen(), good, damaged);
+        Status status = streamCloseStatus(streamOpenMessage(), good, damaged);
 
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(status.getDescription()).contains("corrupt");
-        assertThat(atOne.received).hasSize(1);
+        assertThat(firstListener.received).hasSize(1);
     }
 
     @Test
     void deadPeerIsReportedLostAndReconnectsWithANewSession() {
-        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport one = start(firstMember, SECRET, firstListener);
         GrpcPeerTransport two = start(secondMember, SECRET, new RecordingListener(secondMember));
         two.joinGroup(group);
         one.joinGroup(group);
-        awaitOpen(atOne);
+        awaitOpen(firstListener);
 
         two.close();
 
         // Different streams report the two events, in either order.
-        await().until(() -> atOne.lostPeers.contains(TWO) && atOne.unreachablePeers.contains(TWO));
+        await().until(() ->
+                firstListener.lostPeers.contains(REPLICA_TWO) && firstListener.unreachablePeers.contains(REPLICA_TWO));
         RecordingListener again = new RecordingListener(secondMember);
         start(secondMember, SECRET, again).joinGroup(group);
-        await().until(() -> atOne.sessions.size() == 2);
-        assertThat(atOne.sessions.get(1)).isGreaterThan(atOne.sessions.get(0));
+        await().until(() -> firstListener.sessions.size() == 2);
+        assertThat(firstListener.sessions.get(1)).isGreaterThan(firstListener.sessions.get(0));
         // Perhaps twice: one stream may be refused after the other has opened.
-        assertThat(atOne.lostPeers).containsOnly(TWO);
-        one.send(TWO, new RaftMessage.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
+        assertThat(firstListener.lostPeers).containsOnly(REPLICA_TWO);
+        one.send(REPLICA_TWO, new RaftMessage.AppendResponse(1, 1, false, 1, 0, 0, 0, false));
         await().until(() -> !again.received.isEmpty());
     }
 
     @Test
     void peerThatNeverConnectedIsNotReportedAsLost() {
-        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport transport = start(firstMember, SECRET, firstListener);
         transport.joinGroup(group);
-        start(secondMember, SECRET, atTwo).joinGroup(group);
+        start(secondMember, SECRET, secondListener).joinGroup(group);
 
-        awaitOpen(atOne);
+        awaitOpen(firstListener);
 
-        assertThat(atOne.lostPeers).isEmpty();
+        assertThat(firstListener.lostPeers).isEmpty();
     }
 }

@@ -39,7 +39,7 @@ final class RecordingListener implements PeerListener {
     }
 
     @Override
-    public void onPeerReset(ReplicaId peer, long session) {
+    public void onPeerStreamOpened(ReplicaId peer, long session) {
         sessions.add(session);
     }
 
@@ -49,7 +49,7 @@ final class RecordingListener implements PeerListener {
     }
 
     @Override
-    public void onPeerLost(ReplicaId peer) {
+    public void onPeerProcessDied(ReplicaId peer) {
         lostPeers.add(peer);
     }
 
@@ -59,7 +59,7 @@ final class RecordingListener implements PeerListener {
     }
 
     @Override
-    public CompletableFuture<Void> adoptGroup(String groupName, Membership membership, long recoveryEpoch) {
+    public CompletableFuture<Void> onJoinGroupRequest(String groupName, Membership membership, long recoveryEpoch) {
         if (!groupName.equals("g1")) {
             return CompletableFuture.failedFuture(new IllegalStateException("not " + groupName));
         }

@@ -29,7 +29,7 @@ final class RecordingProxy implements AutoCloseable {
         return (InetSocketAddress) listener.getLocalSocketAddress();
     }
 
-    int bytes() {
+    int recordedByteCount() {
         return recordedBytes.size();
     }
 

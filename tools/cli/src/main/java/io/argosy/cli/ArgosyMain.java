@@ -141,7 +141,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             "--clear", "--forget");
 
     /** The options whose values are part of a message. */
-    private static final Set<String> CONTENT_OPTIONS = Set.of(
+    private static final Set<String> MESSAGE_CONTENT_OPTIONS = Set.of(
             "-m",
             "--message",
             "-k",
@@ -172,7 +172,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         CommandLine line = new CommandLine(new ArgosyMain(environment)) {
             @Override
             public ParseResult parseArgs(String... args) {
-                return super.parseArgs(escapeContent(args));
+                return super.parseArgs(escapeLeadingAtSigns(args));
             }
         };
         List<String> rest = GlobalOptionReorderer.skipGlobalOptions(List.of(words));
@@ -195,9 +195,9 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
      * Escapes each body, key or other part of a message that begins with {@code @}. Picocli would replace such a value
      * with the words of the file that it names, or remove the first of two at signs.
      */
-    private static String[] escapeContent(String[] args) {
+    private static String[] escapeLeadingAtSigns(String[] args) {
         return IntStream.range(0, args.length)
-                .mapToObj(i -> i > 0 && args[i].startsWith("@") && CONTENT_OPTIONS.contains(args[i - 1])
+                .mapToObj(i -> i > 0 && args[i].startsWith("@") && MESSAGE_CONTENT_OPTIONS.contains(args[i - 1])
                         ? "@" + args[i]
                         : args[i])
                 .toArray(String[]::new);
@@ -271,7 +271,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             err.println("argosy: " + e.getMessage());
             code = e.exitCode();
         }
-        if (code == CliExitCodes.OK && out.checkError() && out.kind() != StandardOutput.Destination.PIPE) {
+        if (code == CliExitCodes.OK && out.checkError() && out.destination() != StandardOutput.Destination.PIPE) {
             err.println("argosy: cannot write the output (" + out.failure()
                     + "); check the file or device that standard output is redirected to");
             return CliExitCodes.FAILED;

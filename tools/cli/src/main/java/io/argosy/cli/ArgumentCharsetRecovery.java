@@ -41,9 +41,9 @@ final class ArgumentCharsetRecovery {
             return args;
         }
         try {
-            return read(Files.readAllBytes(CMDLINE_FILE), args, locale);
+            return recoverArguments(Files.readAllBytes(CMDLINE_FILE), args, locale);
         } catch (IOException e) {
-            throw decodingFailure(1 + firstUndecodable(args)); // Not every system has /proc.
+            throw decodingFailure(1 + firstUndecodableIndex(args)); // Not every system has /proc.
         }
     }
 
@@ -52,7 +52,7 @@ final class ArgumentCharsetRecovery {
      *
      * @param commandLine the NUL-terminated arguments of the whole process; the program's arguments come last
      */
-    static String[] read(byte[] commandLine, String[] args, Optional<Charset> locale) {
+    static String[] recoverArguments(byte[] commandLine, String[] args, Optional<Charset> locale) {
         List<byte[]> words = new ArrayList<>();
         ByteArrayOutputStream word = new ByteArrayOutputStream();
         for (byte one : commandLine) {
@@ -67,14 +67,14 @@ final class ArgumentCharsetRecovery {
         for (int i = 0; i < args.length; i++) {
             int number = i + 1;
             byte[] bytes = words.get(words.size() - args.length + i);
-            read[i] = text(bytes, UTF_8)
-                    .or(() -> locale.flatMap(charset -> text(bytes, charset)))
+            read[i] = decode(bytes, UTF_8)
+                    .or(() -> locale.flatMap(charset -> decode(bytes, charset)))
                     .orElseThrow(() -> decodingFailure(number));
         }
         return read;
     }
 
-    private static Optional<String> text(byte[] bytes, Charset charset) {
+    private static Optional<String> decode(byte[] bytes, Charset charset) {
         try {
             return Optional.of(
                     charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
@@ -83,7 +83,7 @@ final class ArgumentCharsetRecovery {
         }
     }
 
-    private static int firstUndecodable(String[] args) {
+    private static int firstUndecodableIndex(String[] args) {
         int at = 0;
         while (args[at].indexOf(REPLACEMENT_CHAR) < 0) {
             at++;

@@ -35,7 +35,7 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
             throw failure;
         }
         if (wantsJson(parsed.originalArgs())) {
-            err.println(ResultPrinter.error(known.exitCode(), known.getMessage()));
+            err.println(ResultPrinter.formatJsonError(known.exitCode(), known.getMessage()));
             return known.exitCode();
         }
         // An error can quote text that other users control, such as client IDs.
@@ -44,23 +44,24 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
                 .map(ControlCharEscaper::escape)
                 .forEach(err::println);
         if (known.isNotFound()) {
-            TypoSuggestions.forMissingName(command.getCommandSpec()).ifPresent(suggestion -> suggest(suggestion, err));
+            TypoSuggestions.forMissingName(command.getCommandSpec())
+                    .ifPresent(suggestion -> printSuggestion(suggestion, err));
         }
         return known.exitCode();
     }
 
-    private static void suggest(String suggestion, PrintWriter err) {
+    private static void printSuggestion(String suggestion, PrintWriter err) {
         err.println("Did you mean: " + suggestion + "?");
     }
 
-    private static Optional<String> firstUnmatched(ParameterException failure) {
+    private static Optional<String> firstUnmatchedArgument(ParameterException failure) {
         return failure instanceof UnmatchedArgumentException unmatched
                 ? unmatched.getUnmatched().stream().findFirst()
                 : Optional.empty();
     }
 
     private static String usageMessage(ParameterException failure) {
-        Optional<String> word = firstUnmatched(failure);
+        Optional<String> word = firstUnmatchedArgument(failure);
         if (word.isPresent()) {
             String problem =
                     failure.getCommandLine().getSubcommands().isEmpty() ? "unexpected argument" : "unknown command";
@@ -92,15 +93,15 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
         PrintWriter err = command.getErr();
         String message = usageMessage(failure);
         if (wantsJson(List.of(args))) {
-            err.println(ResultPrinter.error(CliExitCodes.USAGE, message));
+            err.println(ResultPrinter.formatJsonError(CliExitCodes.USAGE, message));
             return CliExitCodes.USAGE;
         }
         err.println("argosy: " + message);
         CommandSpec spec = command.getCommandSpec();
-        firstUnmatched(failure)
-                .flatMap(word -> TypoSuggestions.forUnmatched(word, spec))
+        firstUnmatchedArgument(failure)
+                .flatMap(word -> TypoSuggestions.forUnmatchedArgument(word, spec))
                 .ifPresentOrElse(
-                        suggestion -> suggest(suggestion, err),
+                        suggestion -> printSuggestion(suggestion, err),
                         () -> UnmatchedArgumentException.printSuggestions(failure, err));
         err.println("Try '" + spec.qualifiedName() + " --help'.");
         return CliExitCodes.USAGE;

@@ -40,7 +40,7 @@ final class CompletionCommand implements Runnable {
      * The shell function that completes topic, consumer group and profile names. It splits COMP_LINE itself, because
      * Bash's COMP_WORDS breaks HOST:PORT at the colon.
      */
-    private static final String NAMES_SCRIPT = """
+    private static final String NAME_COMPLETION_SCRIPT = """
 
             # Adds the names of topics, consumer groups and profiles.
             function _complete_argosy_names() {
@@ -63,15 +63,15 @@ final class CompletionCommand implements Runnable {
     private CommandSpec spec;
 
     @Option(names = "--names", hidden = true, description = "Print the names that can follow the given words")
-    private boolean names;
+    private boolean completeResourceNames;
 
     @Parameters(hidden = true, paramLabel = "WORD", description = "The words between 'argosy' and the cursor")
-    private List<String> words = new ArrayList<>();
+    private List<String> typedArgs = new ArrayList<>();
 
     @Override
     public void run() {
         PrintWriter out = spec.commandLine().getOut();
-        if (names) {
+        if (completeResourceNames) {
             candidates().forEach(out::println);
         } else {
             out.print(script(ArgosyMain.commandLine()));
@@ -92,11 +92,12 @@ final class CompletionCommand implements Runnable {
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining("|"));
-        return AutoComplete.bash("argosy", root) + NAMES_SCRIPT.replace("OTHER_OPTIONS", others);
+        return AutoComplete.bash("argosy", root) + NAME_COMPLETION_SCRIPT.replace("OTHER_OPTIONS", others);
     }
 
     private List<String> candidates() {
-        String[] typed = Stream.concat(words.stream(), Stream.of(CURSOR_MARKER)).toArray(String[]::new);
+        String[] typed =
+                Stream.concat(typedArgs.stream(), Stream.of(CURSOR_MARKER)).toArray(String[]::new);
         CommandLine root = ArgosyMain.commandLineFor(typed, RootCommandOptions.environmentOf(spec));
         // Tolerate parse errors, because the user is still typing the command line.
         withSubcommands(root)
@@ -105,7 +106,7 @@ final class CompletionCommand implements Runnable {
             for (ArgSpec arg : command.getCommandSpec().args()) {
                 if (arg.originalStringValues().contains(CURSOR_MARKER)) {
                     return ResourceNameKind.of(arg)
-                            .map(kind -> kind.names(command.getCommandSpec()))
+                            .map(kind -> kind.existingNames(command.getCommandSpec()))
                             .orElse(List.of());
                 }
             }

@@ -36,14 +36,14 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
     /** Returns the words that follow the leading global options and their values. */
     static List<String> skipGlobalOptions(List<String> args) {
         int at = 0;
-        while (at < args.size() && find(args.get(at)).isPresent()) {
-            at += length(args.get(at));
+        while (at < args.size() && findGlobalOption(args.get(at)).isPresent()) {
+            at += argCountOfOption(args.get(at));
         }
         return args.subList(Math.min(at, args.size()), args.size());
     }
 
     /** Finds a global option in any of the forms {@code --output}, {@code --output=json} and {@code -ojson}. */
-    private static Optional<OptionSpec> find(String word) {
+    private static Optional<OptionSpec> findGlobalOption(String word) {
         if (!word.startsWith("-") || word.length() < 2) {
             return Optional.empty();
         }
@@ -54,8 +54,8 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
     }
 
     /** The number of words that the option and its value occupy. */
-    private static int length(String word) {
-        OptionSpec option = find(word).orElseThrow();
+    private static int argCountOfOption(String word) {
+        OptionSpec option = findGlobalOption(word).orElseThrow();
         return option.arity().min() == 1 && List.of(option.names()).contains(word) ? 2 : 1;
     }
 
@@ -80,15 +80,15 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
         while (at < args.size() && !command.subcommands().isEmpty()) {
             String word = args.get(at);
             CommandLine subcommand = command.subcommands().get(word);
-            Optional<OptionSpec> option = find(word);
+            Optional<OptionSpec> option = findGlobalOption(word);
             if (subcommand != null) {
                 command = subcommand.getCommandSpec();
                 name.add(word);
                 at++;
-            } else if (option.isPresent() && at + length(word) <= args.size()) {
+            } else if (option.isPresent() && at + argCountOfOption(word) <= args.size()) {
                 boolean ofRoot = root.findOption(option.get().longestName()) != null;
-                (ofRoot ? rootOptions : commandOptions).addAll(args.subList(at, at + length(word)));
-                at += length(word);
+                (ofRoot ? rootOptions : commandOptions).addAll(args.subList(at, at + argCountOfOption(word)));
+                at += argCountOfOption(word);
             } else {
                 break;
             }

@@ -53,7 +53,7 @@ enum ResourceNameKind {
      *
      * @param command a parsed command, whose options select the cluster and the user
      */
-    List<String> names(CommandSpec command) {
+    List<String> existingNames(CommandSpec command) {
         try {
             if (this == PROFILE) {
                 return RootCommandOptions.environmentOf(command)
@@ -72,7 +72,7 @@ enum ResourceNameKind {
     private List<String> namesInCluster(ClusterConnectionOptions connection) {
         try (AdminClient admin = connection.admin(TIMEOUT)) {
             return new BrokerGroupFanOut(warning -> {})
-                            .list(
+                            .queryRows(
                                     admin,
                                     brokerGroup -> this == GROUP
                                             ? admin.forGroup(brokerGroup).groups("", false).stream()

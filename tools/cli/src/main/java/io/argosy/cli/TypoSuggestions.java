@@ -25,7 +25,7 @@ final class TypoSuggestions {
     private TypoSuggestions() {}
 
     /** Suggests what the user may have meant by a command-line word that could not be parsed. */
-    static Optional<String> forUnmatched(String word, CommandSpec command) {
+    static Optional<String> forUnmatchedArgument(String word, CommandSpec command) {
         if (word.startsWith("-")) {
             String option = word.split("=", 2)[0];
             return Optional.ofNullable(SYNONYMS.get(option))
@@ -50,7 +50,7 @@ final class TypoSuggestions {
             Optional<ResourceNameKind> kind =
                     ResourceNameKind.of(arg).filter(found -> found != ResourceNameKind.PROFILE);
             if (kind.isPresent() && arg.getValue() instanceof String typed && !typed.isEmpty()) {
-                List<String> names = kind.get().names(command);
+                List<String> names = kind.get().existingNames(command);
                 Optional<String> suggestion =
                         names.contains(typed) ? Optional.empty() : TypoMatcher.closest(typed, names);
                 if (suggestion.isPresent()) {

@@ -27,7 +27,7 @@ final class VersionCommand implements Runnable, IVersionProvider {
     public void run() {
         outputOptions.showText(
                 "Version",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("argosy", ServerVersion.current())
                         .put("java", Runtime.version().toString()),
                 "argosy " + ServerVersion.current() + " (Java " + Runtime.version() + ")");

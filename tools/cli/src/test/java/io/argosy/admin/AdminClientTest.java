@@ -40,7 +40,7 @@ final class AdminClientTest {
         UNREACHABLE
     }
 
-    private final AtomicLong nanos = new AtomicLong();
+    private final AtomicLong nowNanos = new AtomicLong();
     private final Map<String, State> states = new HashMap<>();
 
     private final Group group = new Group(
@@ -61,7 +61,7 @@ final class AdminClientTest {
         @Override
         public ManagedChannel connect(String address, Duration time) {
             State state = requireNonNull(states.get(address));
-            nanos.addAndGet(
+            nowNanos.addAndGet(
                     switch (state) {
                         case HEALTHY -> 0;
                         case FROZEN -> time.toNanos();
@@ -94,16 +94,16 @@ final class AdminClientTest {
         if (states.get(stub.getChannel().authority()) == State.HEALTHY) {
             return DescribeReplicaResponse.getDefaultInstance();
         }
-        nanos.addAndGet(requireNonNull(stub.getCallOptions().getDeadline()).timeRemaining(TimeUnit.NANOSECONDS));
+        nowNanos.addAndGet(requireNonNull(stub.getCallOptions().getDeadline()).timeRemaining(TimeUnit.NANOSECONDS));
         throw Status.DEADLINE_EXCEEDED.asRuntimeException();
     }
 
     /** The first replica is the leader. */
     private AdminClient admin(State... replicas) {
-        nanos.set(0);
+        nowNanos.set(0);
         IntStream.range(0, replicas.length).forEach(i -> states.put("127.0.0.1:" + (i + 1), replicas[i]));
         return new AdminClient(
-                Run.connectionOptions("-o json").config(), TIMEOUT, transport, Optional.empty(), nanos::get);
+                Run.connectionOptions("-o json").config(), TIMEOUT, transport, Optional.empty(), nowNanos::get);
     }
 
     @Test
@@ -131,7 +131,7 @@ final class AdminClientTest {
     }
 
     private Duration elapsed() {
-        return Duration.ofNanos(nanos.get());
+        return Duration.ofNanos(nowNanos.get());
     }
 
     @Test
@@ -169,14 +169,20 @@ final class AdminClientTest {
     @Test
     void unresponsiveReplicaGetsAShortTimeoutUntilItRecovers() {
         try (AdminClient admin = admin(State.FROZEN, State.HEALTHY, State.HEALTHY)) {
-            assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
+            assertThat(admin.requestEachReplica(group.replicas(), this::call)
+                            .get(0)
+                            .response())
                     .isEmpty();
-            assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
+            assertThat(admin.requestEachReplica(group.replicas(), this::call)
+                            .get(0)
+                            .response())
                     .isEmpty();
             assertThat(elapsed()).isEqualTo(TIMEOUT.plus(TIMEOUT.dividedBy(5)));
 
             states.put("127.0.0.1:1", State.HEALTHY);
-            assertThat(admin.requestEach(group.replicas(), this::call).get(0).response())
+            assertThat(admin.requestEachReplica(group.replicas(), this::call)
+                            .get(0)
+                            .response())
                     .isPresent();
         }
     }

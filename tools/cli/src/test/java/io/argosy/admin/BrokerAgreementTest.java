@@ -10,10 +10,11 @@ import org.junit.jupiter.api.Test;
 final class BrokerAgreementTest {
 
     @Test
-    void transactionIsParkedAtTheSameAgeAsOnTheBroker() {
-        long limitMillis = MessageTraceFormat.PARKED_AFTER.toMillis();
+    void cliAndBrokerAgreeOnWhenATransactionHasBeenOpenTooLong() {
+        long limitMillis = MessageTraceFormat.TRANSACTION_PARKED_AFTER.toMillis();
 
-        assertThat(TransactionCheckScheduler.isParked(limitMillis)).isFalse();
-        assertThat(TransactionCheckScheduler.isParked(limitMillis + 1)).isTrue();
+        assertThat(TransactionCheckScheduler.hasExhaustedChecks(limitMillis)).isFalse();
+        assertThat(TransactionCheckScheduler.hasExhaustedChecks(limitMillis + 1))
+                .isTrue();
     }
 }

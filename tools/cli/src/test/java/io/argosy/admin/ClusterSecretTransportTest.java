@@ -39,7 +39,9 @@ final class ClusterSecretTransportTest {
     @Test
     void unsupportedRpcIsDistinguishedFromAnUnresponsiveBroker() throws IOException {
         ClusterSecretTransport transport = new ClusterSecretTransport(
-                ClusterSecret.load(StandaloneNameServer.secret(directory)), Optional.empty(), Duration.ofSeconds(1));
+                ClusterSecret.load(StandaloneNameServer.secretFile(directory)),
+                Optional.empty(),
+                Duration.ofSeconds(1));
 
         CommandFailure older = transport.toCommandFailure("b:1", Status.UNIMPLEMENTED);
 
@@ -55,10 +57,10 @@ final class ClusterSecretTransportTest {
 
     @Test
     void eachTransportAuthenticatesWithItsOwnSecret() throws IOException {
-        Path right = StandaloneNameServer.secret(directory);
+        Path right = StandaloneNameServer.secretFile(directory);
         Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
         NettyServerBuilder builder =
-                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+                PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).secureListener(builder);
         Server server = builder.build().start();
         try {
@@ -82,15 +84,16 @@ final class ClusterSecretTransportTest {
         Host.assumeLinux("the loopback address 127.0.0.2");
         SecureRandom random = new SecureRandom();
         Duration day = Duration.ofDays(1);
-        ClusterSecret secret = ClusterSecret.load(StandaloneNameServer.secret(directory));
+        ClusterSecret secret = ClusterSecret.load(StandaloneNameServer.secretFile(directory));
         CertificateAuthority authority = CertificateAuthority.create(Instant.now(), day, random);
-        CertificateAuthority.IssuedCertificate issued = authority.forServer("broker-1", Instant.now(), day, random);
+        CertificateAuthority.IssuedCertificate issued =
+                authority.issueForServer("broker-1", Instant.now(), day, random);
         Optional<PeerFiles> files = Optional.of(new PeerFiles(
                 new PemFiles(
                         Files.writeString(directory.resolve("server.pem"), PemCodec.of(issued.certificate())),
                         Files.writeString(directory.resolve("server.key"), PemCodec.of(issued.key()))),
                 Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()))));
-        NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress("127.0.0.2", 0), 1 << 20);
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(new InetSocketAddress("127.0.0.2", 0), 1 << 20);
         new PeerAuthenticator(PeerCredentials.of(secret, files, TlsUse.REQUIRED, random), random, System::nanoTime)
                 .secureListener(builder);
         Server server = builder.build().start();

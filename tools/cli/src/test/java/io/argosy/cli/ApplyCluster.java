@@ -16,7 +16,7 @@ abstract class ApplyCluster extends GrowingCluster {
     /** Stands for the holder of the cluster secret where a user is expected. */
     static final String OPERATOR = "";
 
-    static final int POOL_MEBIBYTES = 6;
+    static final int RESERVABLE_MEBIBYTES = 6;
 
     /** The file with the secret of all users. */
     static final String KEY_FILE = "user.secret";
@@ -24,9 +24,9 @@ abstract class ApplyCluster extends GrowingCluster {
     @Override
     final BrokerConfig.Raft raftConfig() {
         return new BrokerConfig.Raft(
-                RaftConfig.ElectionTiming.relaxed(1),
+                RaftConfig.ElectionTiming.withLongTestTimeouts(1),
                 RaftConfig.ReplicationLimits.DEFAULT,
-                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, (10L * POOL_MEBIBYTES) << 20));
+                new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, (10L * RESERVABLE_MEBIBYTES) << 20));
     }
 
     @BeforeAll
@@ -43,7 +43,7 @@ abstract class ApplyCluster extends GrowingCluster {
     /** @param line words that are separated by spaces */
     final String[] args(String user, String line, String... more) {
         List<String> login = user.equals(OPERATOR)
-                ? List.of("--secret-file", secret.toString())
+                ? List.of("--secret-file", secretFile.toString())
                 : List.of("--user", user, "--user-secret-file=" + directory.resolve(KEY_FILE));
         return Stream.of(List.of(line.strip().split(" ", -1)), List.of(more), login, List.of("-e", endpoint()))
                 .flatMap(List::stream)

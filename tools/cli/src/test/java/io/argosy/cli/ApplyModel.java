@@ -109,7 +109,7 @@ final class ApplyModel {
         JsonNode topics = after.path("topics");
         for (String host : List.of("g1", "g2")) {
             long ownTopics = names(topics)
-                    .filter(name -> mayManage(user, name) && queues(topics.path(name), host) > 0)
+                    .filter(name -> mayManage(user, name) && queueCount(topics.path(name), host) > 0)
                     .count();
             int queuesOfTenant = Stream.of(
                             deletedTopicsOfTenant,
@@ -119,32 +119,35 @@ final class ApplyModel {
                                     .map(topics::path)
                                     .toList())
                     .flatMap(List::stream)
-                    .mapToInt(topic -> queues(topic, host))
+                    .mapToInt(topic -> queueCount(topic, host))
                     .sum();
             Map<String, Integer> reserved = new HashMap<>();
             names(topics)
-                    .forEach(name -> reserved.merge(namespace(name), reserve(topics.path(name), host), Integer::sum));
-            ToIntFunction<String> limitOf =
-                    namespace -> limit(after.path("namespaces").path(namespace).path("reserve"));
+                    .forEach(name ->
+                            reserved.merge(namespace(name), reservedMebibytes(topics.path(name), host), Integer::sum));
+            ToIntFunction<String> limitOf = namespace ->
+                    parseLimit(after.path("namespaces").path(namespace).path("reserve"));
             int inPool = reserved.entrySet().stream()
                     .mapToInt(sum -> Math.min(sum.getValue(), limitOf.applyAsInt(sum.getKey())))
                     .sum();
             for (String name : names(topics).toList()) {
                 JsonNode from = state.path("topics").path(name);
                 JsonNode to = topics.path(name);
-                boolean grows = queues(to, host) > queues(from, host);
-                boolean raises = reserve(to, host) > reserve(from, host);
+                boolean grows = queueCount(to, host) > queueCount(from, host);
+                boolean raises = reservedMebibytes(to, host) > reservedMebibytes(from, host);
                 int namespaceLimit = limitOf.applyAsInt(namespace(name));
                 Map.of(
                                 "permission", !to.equals(from) && !mayManage(user, name),
-                                "fewer queues", queues(to, host) < queues(from, host),
+                                "fewer queues", queueCount(to, host) < queueCount(from, host),
                                 "fifo",
                                         to.path("type").asText().equals("fifo")
                                                 && to.path("broker-group").size() > 1,
                                 "topic quota",
-                                        grows && queues(from, host) == 0 && ownTopics > limit(quotas.path("topics")),
-                                "queue quota", grows && queuesOfTenant > limit(quotas.path("queues")),
-                                "pool", raises && inPool > ApplyCluster.POOL_MEBIBYTES,
+                                        grows
+                                                && queueCount(from, host) == 0
+                                                && ownTopics > parseLimit(quotas.path("topics")),
+                                "queue quota", grows && queuesOfTenant > parseLimit(quotas.path("queues")),
+                                "pool", raises && inPool > ApplyCluster.RESERVABLE_MEBIBYTES,
                                 "namespace", raises && reserved.getOrDefault(namespace(name), 0) > namespaceLimit,
                                 "no namespace limit",
                                         raises && user.equals(tenant) && namespaceLimit == Integer.MAX_VALUE)
@@ -156,7 +159,8 @@ final class ApplyModel {
                 .toList();
         broken.put(
                 "group quota",
-                !groups.stream().allMatch(state.path("groups")::has) && groups.size() > limit(quotas.path("groups")));
+                !groups.stream().allMatch(state.path("groups")::has)
+                        && groups.size() > parseLimit(quotas.path("groups")));
         broken.values().removeIf(isBroken -> !isBroken);
         return broken.keySet();
     }
@@ -186,21 +190,21 @@ final class ApplyModel {
         return name.substring(0, Math.max(0, name.indexOf('%')));
     }
 
-    static int queues(JsonNode topic, String host) {
+    static int queueCount(JsonNode topic, String host) {
         JsonNode hosts = topic.path("broker-group");
         return hosts.toString().contains(host) ? topic.path("queues").asInt() / hosts.size() : 0;
     }
 
-    private static int reserve(JsonNode topic, String host) {
-        return queues(topic, host) == 0 ? 0 : number(topic.path("reserve"));
+    private static int reservedMebibytes(JsonNode topic, String host) {
+        return queueCount(topic, host) == 0 ? 0 : parseCountOrMebibytes(topic.path("reserve"));
     }
 
-    private static int limit(JsonNode value) {
-        return number(value) == 0 ? Integer.MAX_VALUE : number(value);
+    private static int parseLimit(JsonNode value) {
+        return parseCountOrMebibytes(value) == 0 ? Integer.MAX_VALUE : parseCountOrMebibytes(value);
     }
 
     /** Returns a count or a size in MiB; 0 for "none". */
-    private static int number(JsonNode value) {
+    private static int parseCountOrMebibytes(JsonNode value) {
         return Integer.parseInt("0" + value.asText().replaceAll("\\D", ""));
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** {@code argosy apply} with limits, other teams, running clients and deleted resources. Each test has its own team. */
 final class ApplyOnSharedClusterTest extends ApplyCluster {
 
-    private static final String PRUNE = "--prune --yes";
+    private static final String PRUNE_OPTIONS = "--prune --yes";
 
     /** Creates a namespace, and a user of the same name that manages it and may see the topic {@code shared}. */
     private void createTenant(String name, String quotas) throws IOException {
@@ -42,14 +42,14 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         apply(CliExitCodes.REJECTED, "full", renamed, "--dry-run")
                 .assertErrContains(
                         "nothing was changed", "topic full%b: a reserve of 1MiB does not fit", "has reached its quota");
-        assertThat(apply(0, "full", renamed, PRUNE).out())
+        assertThat(apply(0, "full", renamed, PRUNE_OPTIONS).out())
                 .containsSubsequence("- topic full%a", "- group full%a", "+ topic full%b", "+ group full%b")
                 .doesNotContain("shared");
     }
 
     @Test
     @LongRun
-    void twoTopicsLowerTheirReservesAndSpreadIntoEachOthersBrokerGroup() throws IOException {
+    void twoTopicsCanReduceReservedSpaceAndExpandIntoEachOthersBrokerGroup() throws IOException {
         createTenant("swap", "");
         apply(
                 0,
@@ -71,7 +71,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         Runnable send = () -> runAs("root", "produce live%sent -m now --queue 299");
         send.run();
 
-        Run run = Run.interleaved("still sending", send, applyArgs("live", "{topics: {}}", PRUNE))
+        Run run = Run.runWithActionOnOutput("still sending", send, applyArgs("live", "{topics: {}}", PRUNE_OPTIONS))
                 .assertExitCode(CliExitCodes.PARTIAL);
 
         run.assertOutContains("- topic live%idle", "1 change applied");
@@ -92,7 +92,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
                 runAs(OPERATOR, "client list -o json").assertOutContains("read%events");
             });
 
-            assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE)
+            assertThat(apply(CliExitCodes.PARTIAL, "read", "{topics: {}}", PRUNE_OPTIONS)
                             .err())
                     .contains("because a connected client uses it")
                     .doesNotContain("foreign");
@@ -145,10 +145,10 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         String group = "group undelete --replace undo%g";
         assertThat(apply(0, "undo", file, "").err()).doesNotContain("undelete");
         runAs("root", "produce undo%t -m kept");
-        Run.interleaved(
+        Run.runWithActionOnOutput(
                         "still sending",
                         () -> brokers.values().forEach(broker -> broker.advanceTime(Duration.ofMinutes(1))),
-                        applyArgs("undo", "{topics: {}, groups: {}}", PRUNE))
+                        applyArgs("undo", "{topics: {}, groups: {}}", PRUNE_OPTIONS))
                 .assertSucceeded();
 
         apply(0, "undo", file, "--dry-run").assertErrContains(topic, group);
@@ -156,7 +156,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         runAs("undo", topic).assertOutContains("restored with 1 message");
         runAs("undo", group);
 
-        apply(0, "undo", "{topics: {}, groups: {}}", PRUNE);
+        apply(0, "undo", "{topics: {}, groups: {}}", PRUNE_OPTIONS);
         runAs("undo", "topic create undo%t --broker-group g2").assertErrContains(topic);
         runAs("undo", "group create undo%g").assertErrContains(group);
     }
@@ -167,7 +167,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         String file = "{topics: {first: {}, raced: {retention: 7d}}, groups: {raced: {attempts: 20}}}";
         Runnable application = () -> List.of("topic", "group").forEach(kind -> runAs("root", kind + " create raced"));
 
-        Run.interleaved("+ topic first", application, applyArgs(OPERATOR, file, ""))
+        Run.runWithActionOnOutput("+ topic first", application, applyArgs(OPERATOR, file, ""))
                 .assertSucceeded();
 
         apply(0, OPERATOR, file, "--check");
@@ -175,7 +175,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void exportOfUnroundValuesAndInternalTopicsShowsNoDrift() throws IOException {
+    void exportOfNonRoundNumbersAndInternalTopicsShowsNoDrift() throws IOException {
         runAs(OPERATOR, "topic create odd --retention 90061001ms --reserve 1234567B");
         runAs(OPERATOR, "topic create %DLQ%odd");
         runAs(OPERATOR, "topic create %RETRY%odd");

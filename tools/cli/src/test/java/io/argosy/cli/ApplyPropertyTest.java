@@ -43,7 +43,7 @@ final class ApplyPropertyTest extends ApplyCluster {
         for (int i = 0; i < FILES_PER_SEED; i++) {
             String user = List.of(OPERATOR, "root", tenant, tenant, tenant).get(random.nextInt(5));
             boolean prune = random.nextInt(3) > 0;
-            JsonNode file = new FileGenerator(random, model, tenant).file(user);
+            JsonNode file = new FileGenerator(random, model, tenant).generateFile(user);
             try {
                 verify(model, file, user, prune);
             } catch (AssertionError e) {
@@ -60,10 +60,10 @@ final class ApplyPropertyTest extends ApplyCluster {
 
         Run dryRun = Run.of(applyArgs(user, file.toString(), options + " --dry-run"));
 
-        assertThat(dryRun.code())
+        assertThat(dryRun.exitCode())
                 .as("%s %s", violations, dryRun)
                 .isEqualTo(violations.isEmpty() ? 0 : CliExitCodes.REJECTED);
-        Run run = apply(dryRun.code(), user, file.toString(), options);
+        Run run = apply(dryRun.exitCode(), user, file.toString(), options);
         if (!violations.isEmpty()) {
             assertThat(export()).isEqualTo(model.state());
             return;
@@ -83,15 +83,16 @@ final class ApplyPropertyTest extends ApplyCluster {
     /** Uses few names and small limits, so that many files are close to a limit. */
     private record FileGenerator(Random random, ApplyModel model, String tenant) {
 
-        JsonNode file(String user) {
-            ObjectNode file = JsonDocuments.object();
+        JsonNode generateFile(String user) {
+            ObjectNode file = JsonDocuments.newObject();
             ObjectNode topics = file.putObject("topics");
             ObjectNode groups = file.putObject("groups");
             for (String name : List.of(tenant + "%a", tenant + "%b", tenant + "%c", "bank%a", "plain")) {
                 if (model.mayManage(user, name)
                         ? random.nextInt(5) < 3
                         : name.equals("bank%a") && random.nextInt(20) == 0) {
-                    topic(topics.putObject(name), model.state().path("topics").path(name));
+                    randomizeTopic(
+                            topics.putObject(name), model.state().path("topics").path(name));
                 }
                 if (model.mayManage(user, name) && random.nextInt(3) == 0) {
                     ObjectNode group = groups.putObject(name);
@@ -104,14 +105,14 @@ final class ApplyPropertyTest extends ApplyCluster {
                 }
             }
             if (!user.equals(tenant) && random.nextBoolean()) {
-                namespaces(file.putObject("namespaces"));
-                users(file.putObject("users"));
+                randomizeNamespaces(file.putObject("namespaces"));
+                randomizeUsers(file.putObject("users"));
             }
             return file;
         }
 
-        private void topic(ObjectNode topic, JsonNode current) {
-            int perHost = Math.max(ApplyModel.queues(current, "g1"), ApplyModel.queues(current, "g2"));
+        private void randomizeTopic(ObjectNode topic, JsonNode current) {
+            int perHost = Math.max(ApplyModel.queueCount(current, "g1"), ApplyModel.queueCount(current, "g2"));
             if (perHost == 0 || random.nextBoolean()) {
                 JsonNode hosts = oneOf(
                         perHost == 0 || random.nextInt(10) == 0
@@ -127,7 +128,7 @@ final class ApplyPropertyTest extends ApplyCluster {
             setRandomly(topic, "permission", "'read', 'write', 'read-write'");
         }
 
-        private void namespaces(ObjectNode namespaces) {
+        private void randomizeNamespaces(ObjectNode namespaces) {
             for (String name : List.of(tenant, "bank")) {
                 if (random.nextInt(6) > 0) {
                     setRandomly(namespaces.putObject(name), "reserve", "'none', '2MiB', '4MiB', '5MiB', '8MiB'");
@@ -135,7 +136,7 @@ final class ApplyPropertyTest extends ApplyCluster {
             }
         }
 
-        private void users(ObjectNode users) {
+        private void randomizeUsers(ObjectNode users) {
             ObjectNode root = users.putObject("root");
             setRandomly(root, "topics", "'none', 2, 3");
             setRandomly(root, "groups", "'none', 2");

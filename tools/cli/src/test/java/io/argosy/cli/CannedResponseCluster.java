@@ -40,45 +40,45 @@ import java.util.concurrent.atomic.AtomicLong;
 final class CannedResponseCluster implements AutoCloseable {
 
     /** The number of variants of each response. They differ in their flags and optional fields. */
-    static final int VARIANTS = 3;
+    static final int RESPONSE_VARIANTS = 3;
 
     /** These fields would make a command request another page or retry its change. */
     private static final Set<String> OMITTED_FIELDS = Set.of("more", "outdated", "next", "partial", "running");
 
     private final Path secretFile;
-    private final Server clients;
+    private final Server clientServer;
     private final Server adminServer;
     /** Increases with each response, because commands wait for the next scrub to finish. */
     private final AtomicLong finishedScrubs = new AtomicLong();
 
-    private volatile int variant;
+    private volatile int responseVariant;
 
     CannedResponseCluster(Path directory) throws IOException {
-        secretFile = StandaloneNameServer.secret(directory);
+        secretFile = StandaloneNameServer.secretFile(directory);
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        NettyServerBuilder guarded = PeerEndpoints.listener(anyPort, 4 << 20);
+        NettyServerBuilder guarded = PeerEndpoints.serverBuilder(anyPort, 4 << 20);
         new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
                 .secureListener(guarded);
         adminServer = guarded.addService(adminService()).build().start();
-        clients = NettyServerBuilder.forAddress(anyPort)
+        clientServer = NettyServerBuilder.forAddress(anyPort)
                 .addService(new Description())
                 .addService(new Routes())
                 .build()
                 .start();
     }
 
-    Run run(int variant, String line) {
-        this.variant = variant;
+    Run run(int responseVariant, String line) {
+        this.responseVariant = responseVariant;
         return Run.of(line, "--endpoints", endpoints(), "--secret-file", secretFile.toString());
     }
 
     private String endpoints() {
-        return "127.0.0.1:" + clients.getPort();
+        return "127.0.0.1:" + clientServer.getPort();
     }
 
     @Override
     public void close() {
-        clients.shutdownNow();
+        clientServer.shutdownNow();
         adminServer.shutdownNow();
     }
 
@@ -119,11 +119,11 @@ final class CannedResponseCluster implements AutoCloseable {
 
     private ServerServiceDefinition adminService() {
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
-        AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> add(service, method));
+        AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> addCannedMethod(service, method));
         return service.build();
     }
 
-    private <Q, A> void add(ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
+    private <Q, A> void addCannedMethod(ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, responses) -> {
             @SuppressWarnings("unchecked") // The prototype has the method's response type.
             A response = (A) withAllFieldsSet(
@@ -144,21 +144,22 @@ final class CannedResponseCluster implements AutoCloseable {
                         field,
                         withAllFieldsSet(builder.newBuilderForField(field).build()));
             } else if (field.isRepeated()) {
-                builder.addRepeatedField(field, value(builder, field));
+                builder.addRepeatedField(field, sampleValue(builder, field));
             } else {
-                builder.setField(field, value(builder, field));
+                builder.setField(field, sampleValue(builder, field));
             }
         }
         return builder.build();
     }
 
     private boolean isOmitted(FieldDescriptor field) {
-        boolean absent = field.hasPresence() && field.getJavaType() != FieldDescriptor.JavaType.MESSAGE && variant == 1;
-        boolean words = field.getName().equals("lacks") && variant != 2;
+        boolean absent =
+                field.hasPresence() && field.getJavaType() != FieldDescriptor.JavaType.MESSAGE && responseVariant == 1;
+        boolean words = field.getName().equals("lacks") && responseVariant != 2;
         return absent || words || OMITTED_FIELDS.contains(field.getName());
     }
 
-    private Object value(Message.Builder whole, FieldDescriptor field) {
+    private Object sampleValue(Message.Builder whole, FieldDescriptor field) {
         return switch (field.getJavaType()) {
             case INT -> 1;
             case LONG ->
@@ -168,12 +169,12 @@ final class CannedResponseCluster implements AutoCloseable {
                 };
             case FLOAT -> 1.5f;
             case DOUBLE -> 1.5;
-            case BOOLEAN -> variant % 2 == 0;
-            case STRING -> text(field.getName());
-            case BYTE_STRING -> bytes(field.getName());
+            case BOOLEAN -> responseVariant % 2 == 0;
+            case STRING -> sampleText(field.getName());
+            case BYTE_STRING -> sampleBytes(field.getName());
             case ENUM -> {
                 List<EnumValueDescriptor> values = field.getEnumType().getValues();
-                yield values.get((variant + 1) % values.size());
+                yield values.get((responseVariant + 1) % values.size());
             }
             case MESSAGE ->
                 field.getMessageType().equals(AdminStatus.getDescriptor())
@@ -182,23 +183,24 @@ final class CannedResponseCluster implements AutoCloseable {
         };
     }
 
-    private String text(String field) {
+    private String sampleText(String field) {
         return switch (field) {
             case "role" -> "LEADER";
             case "standing" -> "VOTER";
             case "groups" -> "name"; // Must match the name in the consumer group's statistics.
-            case "problem", "kept_out" -> variant % 2 == 0 ? "" : field;
+            case "problem", "kept_out" -> responseVariant % 2 == 0 ? "" : field;
             default -> field;
         };
     }
 
-    private ByteString bytes(String field) {
+    private ByteString sampleBytes(String field) {
         return switch (field) {
             case "message" ->
                 withAllFieldsSet(io.argosy.proto.v2.Message.getDefaultInstance())
                         .toByteString();
             case "content" -> ClusterSettings.getDefaultInstance().toByteString();
-            case "body" -> variant == 1 ? ByteString.copyFrom(new byte[] {-1}) : ByteString.copyFromUtf8("text");
+            case "body" ->
+                responseVariant == 1 ? ByteString.copyFrom(new byte[] {-1}) : ByteString.copyFromUtf8("text");
             default -> ByteString.copyFromUtf8("sixteen bytes ok");
         };
     }

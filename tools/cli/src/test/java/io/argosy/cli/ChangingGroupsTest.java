@@ -16,11 +16,11 @@ final class ChangingGroupsTest extends GrowingCluster {
     @Test
     @Order(1)
     void deadBrokerGroupGivesPartialResultsAndLaterSyncsSettings() throws Exception {
-        json("topic create kept --groups 2");
-        json("group create patient");
-        json("topic create of-g1 --broker-group g1");
+        runForJson("topic create kept --groups 2");
+        runForJson("group create patient");
+        runForJson("topic create of-g1 --broker-group g1");
         runOk("g1", "produce of-g1 -m x -k order-7");
-        json("topic create lonely --broker-group g2 --retention 5h");
+        runForJson("topic create lonely --broker-group g2 --retention 5h");
         kill("g2", "g1");
 
         for (String line : List.of(
@@ -52,38 +52,38 @@ final class ChangingGroupsTest extends GrowingCluster {
         assertFails(CliExitCodes.OK, "group alter patient --attempts 40", "g2 will apply these settings");
 
         // Creates the topic in g1 with default settings, as a send would once the routes have expired.
-        json("topic create lonely");
+        runForJson("topic create lonely");
 
         start(2);
         awaitAllLeaders();
-        awaitInGroup("g1", "topic describe lonely", "retentionMillis", "18000000");
-        awaitInGroup("g2", "topic describe kept", "retentionMillis", "3600000");
-        awaitInGroup("g2", "topic describe kept", "oldRetentionMillis", "259200000");
-        awaitInGroup("g2", "group describe patient", "attempts", "40");
+        awaitFieldInBrokerGroup("g1", "topic describe lonely", "retentionMillis", "18000000");
+        awaitFieldInBrokerGroup("g2", "topic describe kept", "retentionMillis", "3600000");
+        awaitFieldInBrokerGroup("g2", "topic describe kept", "oldRetentionMillis", "259200000");
+        awaitFieldInBrokerGroup("g2", "group describe patient", "attempts", "40");
 
         // As if the tool had died after the first group.
-        json("topic alter kept --retention 30m --broker-group g2");
-        awaitInGroup("g1", "topic describe kept", "retentionMillis", "1800000");
+        runForJson("topic alter kept --retention 30m --broker-group g2");
+        awaitFieldInBrokerGroup("g1", "topic describe kept", "retentionMillis", "1800000");
     }
 
-    private void awaitInGroup(String group, String line, String field, String value) {
-        await().untilAsserted(() ->
-                assertThat(text(line + " --broker-group " + group, field)).isEqualTo(value));
+    private void awaitFieldInBrokerGroup(String group, String line, String field, String value) {
+        await().untilAsserted(() -> assertThat(runForJsonField(line + " --broker-group " + group, field))
+                .isEqualTo(value));
     }
 
     @Test
     @Order(2)
     void newBrokerGroupGetsConsumerGroupsAndAShareOfTopics() throws Exception {
-        json("group create early --attempts 5");
-        json("topic create steps --type fifo --broker-group g1");
-        assertNoPermanentReplace();
-        awaitInGroup("g3", "group describe early", "attempts", "5");
+        runForJson("group create early --attempts 5");
+        runForJson("topic create steps --type fifo --broker-group g1");
+        assertIrreversibleReplaceIsRejected();
+        awaitFieldInBrokerGroup("g3", "group describe early", "attempts", "5");
 
-        json("topic create three --queues 12 --groups 3");
+        runForJson("topic create three --queues 12 --groups 3");
         assertThat(sumQueueField("three", "")).isEqualTo(Map.of("g1", 4L, "g2", 4L, "g3", 4L));
         // PlacementTest shows how even that is.
-        assertThat(text("topic create payments", "brokerGroup")).isEqualTo("g3");
-        assertThat(text("topic create t", "brokerGroup")).isEqualTo("g2");
+        assertThat(runForJsonField("topic create payments", "brokerGroup")).isEqualTo("g3");
+        assertThat(runForJsonField("topic create t", "brokerGroup")).isEqualTo("g2");
 
         assertFails(CliExitCodes.REJECTED, "topic spread steps", "is of type fifo");
         assertFails(
@@ -93,10 +93,10 @@ final class ChangingGroupsTest extends GrowingCluster {
     }
 
     /** Starts g3 at feature level 8, where deletions cannot be undone. */
-    private void assertNoPermanentReplace() throws Exception {
+    private void assertIrreversibleReplaceIsRejected() throws Exception {
         for (String kind : List.of("topic", "group")) {
-            json(kind + " create taken");
-            json(kind + " delete taken --yes");
+            runForJson(kind + " create taken");
+            runForJson(kind + " delete taken --yes");
         }
         Files.writeString(Files.createDirectory(directory.resolve("g3")).resolve("feature-hold"), "8");
         start(3);
@@ -104,38 +104,38 @@ final class ChangingGroupsTest extends GrowingCluster {
                         () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 8"));
 
         for (String kind : List.of("topic", "group")) {
-            await().untilAsserted(() -> json(kind + " create taken --broker-group g3"));
+            await().untilAsserted(() -> runForJson(kind + " create taken --broker-group g3"));
             assertFails(
                     CliExitCodes.REJECTED, kind + " undelete taken --replace", "taken in g3, so nothing was restored");
-            json(kind + " describe taken --broker-group g3");
-            assertThat(json(kind + " list --deleted").get("items").findValuesAsText("name"))
+            runForJson(kind + " describe taken --broker-group g3");
+            assertThat(runForJson(kind + " list --deleted").get("items").findValuesAsText("name"))
                     .contains("taken");
         }
 
-        await().untilAsserted(() -> json("raft features --raise --broker-group g3"));
+        await().untilAsserted(() -> runForJson("raft features --raise --broker-group g3"));
         awaitAllLeaders();
-        json("topic undelete taken --replace");
-        assertThat(deleted("topic", "taken", "g3")).hasSize(1);
+        runForJson("topic undelete taken --replace");
+        assertThat(deletedResourceIds("topic", "taken", "g3")).hasSize(1);
     }
 
     /** Each broker group authorizes clients itself, so each must reject an anonymous send. */
     @Test
     @Order(3)
     void usersAreClusterWideAndTheirOwnershipCanMoveToAnotherBrokerGroup() throws Exception {
-        runOk("g2", "user create root --superuser --secret-from", secret.toString());
-        json("topic create here --broker-group g1");
-        json("topic create there --broker-group g2");
+        runOk("g2", "user create root --superuser --secret-from", secretFile.toString());
+        runForJson("topic create here --broker-group g1");
+        runForJson("topic create there --broker-group g2");
 
         assertThat(runOk("g2", "cluster access on --yes").err()).isEmpty();
 
         for (String topic : List.of("here", "there")) {
             run("produce " + topic + " -m a").assertErrContains("it sends no access key");
-            runOk("g1", "produce", topic, "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
+            runOk("g1", "produce", topic, "-m", "a", "--user", "root", "--user-secret-file", secretFile.toString());
         }
 
         // A new broker group rejects anonymous clients even before it has copied the settings.
         start(4);
-        await().until(() -> run("topic create late --broker-group g4").code() == CliExitCodes.OK);
+        await().until(() -> run("topic create late --broker-group g4").exitCode() == CliExitCodes.OK);
         run("produce late -m a").assertErrContains("it sends no access key");
 
         kill("g1", "g2");

@@ -163,7 +163,7 @@ final class CliContractTest {
                 List.of("version", "-o", "xml"))) {
             Run run = Run.of(args.toArray(String[]::new));
 
-            assertThat(run.code()).as(args.toString()).isEqualTo(CliExitCodes.USAGE);
+            assertThat(run.exitCode()).as(args.toString()).isEqualTo(CliExitCodes.USAGE);
             run.assertErrContains("argosy: ", "--help");
             assertThat(run.out()).isEmpty();
         }
@@ -185,7 +185,7 @@ final class CliContractTest {
 
     @Test
     void unreachableClusterExitsWithCodeThreeAndNamesTheAddress() throws IOException {
-        String secret = "--secret-file=" + StandaloneNameServer.secret(directory);
+        String secret = "--secret-file=" + StandaloneNameServer.secretFile(directory);
         String address = UNUSED_ADDRESS + " --timeout 500ms";
         for (Run run : List.of(
                 Run.of("produce t -m a -e " + address),
@@ -213,7 +213,7 @@ final class CliContractTest {
                 List.of("consume", "t", "--tls-ca", "none.pem"))) {
             Run run = Run.of(args.toArray(String[]::new));
 
-            assertThat(run.code()).as(args + ": " + run.err()).isEqualTo(CliExitCodes.USAGE);
+            assertThat(run.exitCode()).as(args + ": " + run.err()).isEqualTo(CliExitCodes.USAGE);
             assertThat(run.err()).doesNotContain("Exception");
         }
     }
@@ -274,7 +274,7 @@ final class CliContractTest {
             JsonNode json = new ObjectMapper().readTree(run.err());
             assertThat(run.out()).isEmpty();
             assertThat(json.get("kind").asText()).isEqualTo("Error");
-            assertThat(json.get("exitCode").asInt()).isEqualTo(run.code());
+            assertThat(json.get("exitCode").asInt()).isEqualTo(run.exitCode());
             assertThat(json.get("message").asText()).isNotEmpty();
         }
     }

@@ -86,12 +86,12 @@ final class CliReference {
     static Map<String, String> pages(CommandSpec root) {
         Map<String, String> pages = new TreeMap<>();
         for (CommandSpec command : subcommands(root)) {
-            pages.put(command.name() + ".md", GENERATED_NOTICE + "\n\n" + page(command));
+            pages.put(command.name() + ".md", GENERATED_NOTICE + "\n\n" + renderPage(command));
         }
         String exitCodes = root.usageMessage().exitCodeList().entrySet().stream()
-                .map(code -> row(code.getKey(), code.getValue()))
+                .map(code -> renderRow(code.getKey(), code.getValue()))
                 .collect(Collectors.joining());
-        String options = table(
+        String options = renderTable(
                 "Option",
                 GlobalOptionReorderer.globalOptions().stream()
                         .sorted(Comparator.comparing(Section::of))
@@ -101,12 +101,12 @@ final class CliReference {
         return pages;
     }
 
-    private static String page(CommandSpec command) {
+    private static String renderPage(CommandSpec command) {
         List<OptionSpec> shared = sharedOptions(command);
         List<String> blocks = new ArrayList<>(markdownBlocks("#", command, List.of()));
         subcommands(command).forEach(subcommand -> blocks.addAll(markdownBlocks("##", subcommand, shared)));
         if (!shared.isEmpty()) {
-            blocks.add("## Shared options\n\n" + table("Option", shared));
+            blocks.add("## Shared options\n\n" + renderTable("Option", shared));
         }
         blocks.add("See also: [all commands](README.md#commands), [exit codes](README.md#exit-codes).\n");
         return String.join("\n", blocks);
@@ -115,11 +115,11 @@ final class CliReference {
     /** Returns the options that most subcommands have, if there are enough of them for a table of their own. */
     private static List<OptionSpec> sharedOptions(CommandSpec parent) {
         List<CommandSpec> commands = subcommands(parent);
-        List<String> global = rows(GlobalOptionReorderer.globalOptions());
+        List<String> global = renderRows(GlobalOptionReorderer.globalOptions());
         Map<String, List<OptionSpec>> byRow = commands.stream()
                 .flatMap(command -> options(command).stream())
-                .filter(option -> !global.contains(row(option)))
-                .collect(Collectors.groupingBy(CliReference::row, LinkedHashMap::new, Collectors.toList()));
+                .filter(option -> !global.contains(renderRow(option)))
+                .collect(Collectors.groupingBy(CliReference::renderRow, LinkedHashMap::new, Collectors.toList()));
         List<OptionSpec> shared = byRow.values().stream()
                 .filter(uses -> uses.size() > Math.max(1, commands.size() / 2))
                 .map(uses -> uses.get(0))
@@ -136,12 +136,12 @@ final class CliReference {
 
     /** Removes the subset only if the options contain all of it, and returns whether anything was removed. */
     private static boolean removeSubset(List<OptionSpec> options, Collection<OptionSpec> subset) {
-        List<String> rows = rows(subset);
-        return rows(options).containsAll(rows) && options.removeIf(option -> rows.contains(row(option)));
+        List<String> rows = renderRows(subset);
+        return renderRows(options).containsAll(rows) && options.removeIf(option -> rows.contains(renderRow(option)));
     }
 
-    private static List<String> rows(Collection<OptionSpec> options) {
-        return options.stream().map(CliReference::row).toList();
+    private static List<String> renderRows(Collection<OptionSpec> options) {
+        return options.stream().map(CliReference::renderRow).toList();
     }
 
     private static List<String> markdownBlocks(String level, CommandSpec command, List<OptionSpec> shared) {
@@ -153,11 +153,11 @@ final class CliReference {
             return blocks;
         }
         blocks.add("Usage: `" + CommandHelp.synopsis(command) + "`\n");
-        blocks.add(table("Argument", CommandHelp.arguments(command)));
+        blocks.add(renderTable("Argument", CommandHelp.arguments(command)));
         List<OptionSpec> options = new ArrayList<>(options(command));
         boolean hasAllGlobal = removeSubset(options, GlobalOptionReorderer.globalOptions());
         boolean hasAllShared = removeSubset(options, shared);
-        blocks.add(table("Option", options));
+        blocks.add(renderTable("Option", options));
         if (hasAllShared) {
             blocks.add("This command accepts the [shared options](#shared-options).\n");
         }
@@ -177,40 +177,40 @@ final class CliReference {
             String link = parent.parent() == null
                     ? command.name() + ".md"
                     : "#" + command.qualifiedName().replace(' ', '-');
-            table.append(row(
+            table.append(renderRow(
                     "[`" + command.qualifiedName() + "`](" + link + ")",
                     description(command).get(0)));
         }
         return table.toString();
     }
 
-    private static String table(String header, List<? extends ArgSpec> args) {
+    private static String renderTable(String header, List<? extends ArgSpec> args) {
         return args.isEmpty()
                 ? ""
                 : args.stream()
-                        .map(CliReference::row)
+                        .map(CliReference::renderRow)
                         .collect(Collectors.joining("", "| " + header + " | Description |\n|---|---|\n", ""));
     }
 
-    private static String row(ArgSpec arg) {
+    private static String renderRow(ArgSpec arg) {
         String name = arg instanceof OptionSpec option
                 ? String.join(", ", option.names()) + (option.arity().max() == 0 ? "" : " " + option.paramLabel())
                 : arg.paramLabel();
-        return row("`" + name + "`", markdown(String.join(" ", arg.description())));
+        return renderRow("`" + name + "`", toMarkdown(String.join(" ", arg.description())));
     }
 
-    private static String row(String left, String right) {
+    private static String renderRow(String left, String right) {
         return "| " + left.replace("|", "\\|") + " | " + right.replace("|", "\\|") + " |\n";
     }
 
     private static List<String> description(CommandSpec command) {
         return Arrays.stream(command.usageMessage().description())
-                .map(line -> markdown(String.format(Locale.ROOT, line)))
+                .map(line -> toMarkdown(String.format(Locale.ROOT, line)))
                 .toList();
     }
 
     /** Sets commands, options and variables as code, and escapes the characters that Markdown would interpret. */
-    private static String markdown(String text) {
+    private static String toMarkdown(String text) {
         return text.replaceAll("'(argosy [^']*)'|(?<![\\w-])(--[a-z][a-z-]*|\\$[A-Z_]+)", "`$1$2`")
                 .replaceAll("[*<~]", "\\\\$0");
     }

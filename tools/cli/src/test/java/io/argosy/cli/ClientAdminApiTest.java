@@ -77,7 +77,7 @@ final class ClientAdminApiTest {
     static void start() throws Exception {
         reservation = PortBlockReservation.take(1);
         ports = reservation.ports();
-        secret = StandaloneNameServer.secret(directory);
+        secret = StandaloneNameServer.secretFile(directory);
         namesrv = StandaloneNameServer.start(ports, secret);
         for (String group : BOTH_GROUPS) {
             BrokerConfig config = BrokerConfig.local(

@@ -46,19 +46,19 @@ public final class ClusterSettingsGroups implements AutoCloseable {
 
     final Path secretFile;
     private final ClusterSecret secret;
-    private final Server clients;
+    private final Server clientServer;
     private final Map<String, Group> groups = new TreeMap<>();
 
     /** Long at first, for slow first connections. Short during an outage, because commands then use all of it. */
     private String timeout = "60s";
 
     public ClusterSettingsGroups(Path directory, String... names) throws IOException {
-        secretFile = StandaloneNameServer.secret(directory);
+        secretFile = StandaloneNameServer.secretFile(directory);
         secret = ClusterSecret.load(secretFile);
         for (String name : names) {
             groups.put(name, new Group(secret));
         }
-        clients = NettyServerBuilder.forAddress(anyPort())
+        clientServer = NettyServerBuilder.forAddress(anyPort())
                 .addService(new Description())
                 .build()
                 .start();
@@ -78,7 +78,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
     }
 
     private String endpoints() {
-        return "127.0.0.1:" + clients.getPort();
+        return "127.0.0.1:" + clientServer.getPort();
     }
 
     public Run run(String... words) {
@@ -88,7 +88,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
 
     @Override
     public void close() {
-        clients.shutdownNow();
+        clientServer.shutdownNow();
         groups.values().forEach(Group::stop);
     }
 
@@ -126,13 +126,13 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         private final int port;
         private Optional<SettingsTable> table = Optional.empty();
         private boolean leaderless;
-        private boolean incomplete;
+        private boolean missingPermissionsTruncated;
         private volatile boolean enforcesTenantLimits = true;
         private Optional<UnaryOperator<ClusterSettings>> concurrentEdit = Optional.empty();
         private Optional<ReplaceSettingsRequest> pendingRequest = Optional.empty();
 
         private Group(ClusterSecret secret) throws IOException {
-            NettyServerBuilder builder = PeerEndpoints.listener(anyPort(), 4 << 20);
+            NettyServerBuilder builder = PeerEndpoints.serverBuilder(anyPort(), 4 << 20);
             new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secureListener(builder);
             server = builder.addService(this).build().start();
             port = server.getPort();
@@ -155,7 +155,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             }
         }
 
-        public String homeGroupName() {
+        public String owningGroupName() {
             synchronized (groups) {
                 return table.map(table -> table.getStamp().getHome()).orElse("");
             }
@@ -186,9 +186,9 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         }
 
         /** Reports that more permissions were missing than the replica can track. */
-        public void overflowMissingCount() {
+        public void truncateMissingPermissions() {
             synchronized (groups) {
-                incomplete = true;
+                missingPermissionsTruncated = true;
             }
         }
 
@@ -224,14 +224,14 @@ public final class ClusterSettingsGroups implements AutoCloseable {
                     pendingRequest = Optional.of(request);
                     response.setStatus(status(AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME));
                 } else {
-                    pendingRequest.ifPresent(this::applyDelayed);
+                    pendingRequest.ifPresent(this::applyDelayedRequest);
                     response.setStatus(status(AdminCode.ADMIN_CODE_OK)).setOutdated(!apply(request));
                 }
             }
             respond(responses, response.build());
         }
 
-        private void applyDelayed(ReplaceSettingsRequest late) {
+        private void applyDelayedRequest(ReplaceSettingsRequest late) {
             apply(late);
             ClusterSettings changed = concurrentEdit.orElseThrow().apply(settings());
             if (!changed.equals(settings())) {
@@ -260,8 +260,8 @@ public final class ClusterSettingsGroups implements AutoCloseable {
         }
 
         private boolean isNewer(SettingsTable next) {
-            return table.filter(own -> !ClusterSettingsConverter.version(next.getStamp())
-                            .isNewerThan(ClusterSettingsConverter.version(own.getStamp())))
+            return table.filter(own -> !ClusterSettingsConverter.toVersion(next.getStamp())
+                            .isNewerThan(ClusterSettingsConverter.toVersion(own.getStamp())))
                     .isEmpty();
         }
 
@@ -276,8 +276,8 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             ListMissingRightsResponse.Builder response =
                     ListMissingRightsResponse.newBuilder().setStatus(status(AdminCode.ADMIN_CODE_OK));
             synchronized (groups) {
-                response.setIncomplete(incomplete);
-                incomplete &= !request.getForget();
+                response.setIncomplete(missingPermissionsTruncated);
+                missingPermissionsTruncated &= !request.getForget();
             }
             respond(responses, response.build());
         }

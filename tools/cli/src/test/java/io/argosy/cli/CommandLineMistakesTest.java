@@ -61,7 +61,7 @@ final class CommandLineMistakesTest {
     private static void assertSuggests(String line, String error, String suggestion) {
         Run run = Run.of(line);
 
-        assertThat(run.code()).as(line).isEqualTo(CliExitCodes.USAGE);
+        assertThat(run.exitCode()).as(line).isEqualTo(CliExitCodes.USAGE);
         assertThat(run.err()).as(line).contains("argosy: " + error, "Did you mean: " + suggestion + "?");
     }
 }

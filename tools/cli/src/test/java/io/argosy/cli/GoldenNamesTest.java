@@ -26,7 +26,7 @@ import picocli.CommandLine;
  */
 final class GoldenNamesTest {
 
-    private static final Path GOLDEN = Path.of("src/test/resources/golden");
+    private static final Path GOLDEN_DIRECTORY = Path.of("src/test/resources/golden");
 
     @TempDir
     private Path directory;
@@ -36,7 +36,7 @@ final class GoldenNamesTest {
         SortedSet<String> names = new TreeSet<>();
         addOptions(ArgosyMain.commandLine(), names);
 
-        assertNoneIsGone("commands.txt", names);
+        assertNoNameIsRemoved("commands.txt", names);
     }
 
     private static void addOptions(CommandLine command, SortedSet<String> names) {
@@ -56,11 +56,11 @@ final class GoldenNamesTest {
         sendAndReceive(fields);
         runFileCommands(fields);
 
-        assertNoneIsGone("fields.txt", fields);
+        assertNoNameIsRemoved("fields.txt", fields);
     }
 
-    private static void assertNoneIsGone(String file, SortedSet<String> names) throws IOException {
-        Path golden = GOLDEN.resolve(file);
+    private static void assertNoNameIsRemoved(String file, SortedSet<String> names) throws IOException {
+        Path golden = GOLDEN_DIRECTORY.resolve(file);
         if (System.getProperty("argosy.golden", "").equals("write")) {
             names.addAll(Files.readAllLines(golden));
             Files.write(golden, names);
@@ -125,8 +125,8 @@ final class GoldenNamesTest {
                     "acl missing",
                     "audit list",
                     "user whoami")) {
-                for (int form = 0; form < CannedResponseCluster.VARIANTS; form++) {
-                    add(cluster.run(form, line + " -o jsonl"), fields);
+                for (int form = 0; form < CannedResponseCluster.RESPONSE_VARIANTS; form++) {
+                    addOutputFields(cluster.run(form, line + " -o jsonl"), fields);
                 }
             }
         }
@@ -149,7 +149,7 @@ final class GoldenNamesTest {
                     "namespace delete n",
                     "cluster access log",
                     "cluster home a")) {
-                add(groups.run(line + " -o jsonl"), fields);
+                addOutputFields(groups.run(line + " -o jsonl"), fields);
             }
         }
     }
@@ -160,7 +160,7 @@ final class GoldenNamesTest {
         try (DevCluster cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone)) {
             Run.asOperator(cluster, "group create g").assertSucceeded();
             String admin = "127.0.0.1:" + (cluster.ports().replicas().get(0) + 2);
-            add(Run.asOperator(cluster, "raft bootstrap --admin", admin, "-o", "jsonl"), fields);
+            addOutputFields(Run.asOperator(cluster, "raft bootstrap --admin", admin, "-o", "jsonl"), fields);
             Run.asOperator(cluster, "raft features --raise");
             for (String line : List.of(
                     "topic create t --queues 1",
@@ -177,22 +177,23 @@ final class GoldenNamesTest {
                     "dlq redrive g",
                     "apply -f " + config,
                     "group list")) {
-                add(Run.asOperator(cluster, line + " -o jsonl"), fields);
+                addOutputFields(Run.asOperator(cluster, line + " -o jsonl"), fields);
             }
         }
-        add(Run.of("log dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
+        addOutputFields(Run.of("log dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
     }
 
     private void runFileCommands(SortedSet<String> fields) throws IOException {
-        add(Run.of("cluster secret --new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
-        add(Run.of("tls init --hosts=a --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
-        add(Run.of("tls client shop --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
-        add(Run.of("doctor --root", directory.toString(), "-o", "jsonl"), fields);
-        add(Run.of("version -o jsonl"), fields);
-        add(Run.of("nonsense -o jsonl"), fields);
+        addOutputFields(Run.of("cluster secret --new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
+        addOutputFields(
+                Run.of("tls init --hosts=a --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
+        addOutputFields(Run.of("tls client shop --out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
+        addOutputFields(Run.of("doctor --root", directory.toString(), "-o", "jsonl"), fields);
+        addOutputFields(Run.of("version -o jsonl"), fields);
+        addOutputFields(Run.of("nonsense -o jsonl"), fields);
     }
 
-    private static void add(Run run, SortedSet<String> fields) throws IOException {
+    private static void addOutputFields(Run run, SortedSet<String> fields) throws IOException {
         String printed = run.out()
                 + run.err().lines().filter(line -> line.startsWith("{")).reduce("", String::concat);
         try (MappingIterator<JsonNode> documents =

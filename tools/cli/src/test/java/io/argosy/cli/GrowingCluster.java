@@ -36,14 +36,14 @@ abstract class GrowingCluster {
     private final Map<String, String> endpoints = new TreeMap<>();
     private final PortBlockReservation reservation = PortBlockReservation.take(2);
     private final DevPorts ports = reservation.ports().alone();
-    Path secret = Path.of("");
+    Path secretFile = Path.of("");
     private Namesrv namesrv;
 
     @BeforeAll
     void start(@TempDir Path temporary) throws Exception {
         directory = temporary;
-        secret = StandaloneNameServer.secret(directory);
-        namesrv = StandaloneNameServer.start(ports, secret);
+        secretFile = StandaloneNameServer.secretFile(directory);
+        namesrv = StandaloneNameServer.start(ports, secretFile);
         start(1);
         start(2);
         awaitAllLeaders();
@@ -58,7 +58,7 @@ abstract class GrowingCluster {
                         addresses,
                         new HostPort("127.0.0.1", 0),
                         directory.resolve(group),
-                        secret,
+                        secretFile,
                         List.of(namesrv.registrationAddress()))
                 .withRaft(raftConfig());
         Broker broker = TestClusters.startBroker(config.withGroup(group));
@@ -77,10 +77,10 @@ abstract class GrowingCluster {
         TestClusters.awaitReady(brokers.values(), namesrv);
         brokers.keySet()
                 .forEach(group -> await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                        .until(() -> leadersKnownAt(group) == brokers.size()));
+                        .until(() -> countLeadersKnownTo(group) == brokers.size()));
     }
 
-    private long leadersKnownAt(String group) {
+    private long countLeadersKnownTo(String group) {
         try (ArgosyClient client = client(group)) {
             return client.describeCluster().groups().stream()
                     .filter(each -> each.leaderId().isPresent())
@@ -96,7 +96,7 @@ abstract class GrowingCluster {
     final void kill(String group, String witness) {
         requireNonNull(brokers.remove(group)).kill();
         await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                .until(() -> leadersKnownAt(witness) == brokers.size());
+                .until(() -> countLeadersKnownTo(witness) == brokers.size());
     }
 
     @AfterAll
@@ -108,7 +108,8 @@ abstract class GrowingCluster {
 
     /** @param group the broker group whose replica is the endpoint */
     final Run run(String group, String... command) {
-        return Run.withOptions(command, "-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString());
+        return Run.withOptions(
+                command, "-e", requireNonNull(endpoints.get(group)), "--secret-file", secretFile.toString());
     }
 
     final Run runOk(String group, String... command) {
@@ -119,12 +120,12 @@ abstract class GrowingCluster {
         return run("g1", line);
     }
 
-    final JsonNode json(String line) throws IOException {
+    final JsonNode runForJson(String line) throws IOException {
         return runOk("g1", line + " -o json").json();
     }
 
-    final String text(String line, String field) throws IOException {
-        return json(line).get(field).asText();
+    final String runForJsonField(String line, String field) throws IOException {
+        return runForJson(line).get(field).asText();
     }
 
     final void assertFails(int code, String line, String words) {
@@ -134,7 +135,7 @@ abstract class GrowingCluster {
     /** Sums a field of the topic's queues by broker group. Counts the queues if the field name is empty. */
     final Map<String, Long> sumQueueField(String topic, String field) throws IOException {
         Map<String, Long> sums = new TreeMap<>();
-        for (JsonNode queue : json("topic describe " + topic).get("queueList")) {
+        for (JsonNode queue : runForJson("topic describe " + topic).get("queueList")) {
             sums.merge(
                     queue.get("brokerGroup").asText(),
                     field.isEmpty() ? 1 : queue.get(field).asLong(),
@@ -144,10 +145,10 @@ abstract class GrowingCluster {
     }
 
     /** Returns the IDs of the deleted topics or consumer groups with this name. */
-    final List<String> deleted(String kind, String name, String brokerGroup) throws IOException {
+    final List<String> deletedResourceIds(String kind, String name, String brokerGroup) throws IOException {
         List<String> ids = new ArrayList<>();
-        for (JsonNode item :
-                json(kind + " list --deleted --broker-group " + brokerGroup).get("items")) {
+        for (JsonNode item : runForJson(kind + " list --deleted --broker-group " + brokerGroup)
+                .get("items")) {
             if (item.get("name").asText().equals(name)) {
                 ids.add(item.get("id").asText());
             }

@@ -53,14 +53,14 @@ import picocli.CommandLine.ParseResult;
 final class HealthIssueCoverageTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Path ALERTS = Path.of("../../packaging/monitoring/alerts.yaml");
+    private static final Path ALERTS_FILE = Path.of("../../packaging/monitoring/alerts.yaml");
     private static final String[] ALL_GROUPS = {"shop", "full", "ill", "lost", "split"};
 
     /**
      * The subject of each kind of health issue in the {@link UnhealthyCluster}. The issue that no broker is running is
      * missing, because it cannot occur together with the others.
      */
-    private static final Map<String, String> SUBJECTS = Map.ofEntries(
+    private static final Map<String, String> SUBJECTS_BY_ISSUE_KIND = Map.ofEntries(
             entry("NO_LEADER", "split"),
             entry("NO_ROOM", "full/1"),
             entry("TOPIC_FULL", "payments"),
@@ -118,7 +118,7 @@ final class HealthIssueCoverageTest {
             entry("UNPROTECTED", ""));
 
     /** Maps the kinds that only {@code group explain} detects to the kinds that lists report instead. */
-    private static final Map<String, String> KINDS_IN_LISTS = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
+    private static final Map<String, String> LIST_KIND_BY_EXPLAIN_KIND = Map.of("FEWER", "GROWS", "FAILURE", "FAILING");
 
     /** These kinds need rates. With a single sample, the consumer group is only reported as lagging. */
     private static final Set<String> RATE_BASED_KINDS = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
@@ -137,7 +137,7 @@ final class HealthIssueCoverageTest {
     private static Path directory;
 
     private final HttpClient http = HttpClient.newHttpClient();
-    private final Map<String, String> alerts = new HashMap<>();
+    private final Map<String, String> alertRulesByName = new HashMap<>();
 
     @AutoClose
     private UnhealthyCluster cluster;
@@ -147,23 +147,24 @@ final class HealthIssueCoverageTest {
 
     @BeforeAll
     void start() throws IOException {
-        for (String rule : Files.readString(ALERTS).split("- alert: ", -1)) {
+        for (String rule : Files.readString(ALERTS_FILE).split("- alert: ", -1)) {
             if (rule.startsWith("Argosy")) {
-                alerts.put(rule.lines().findFirst().orElseThrow(), rule);
+                alertRulesByName.put(rule.lines().findFirst().orElseThrow(), rule);
             }
         }
-        cluster = new UnhealthyCluster(directory, this::limit);
+        cluster = new UnhealthyCluster(directory, this::thresholdOf);
     }
 
     /** The first number that the alert compares with. */
-    private double limit(String alert) {
-        Matcher number = Pattern.compile("[<>] (?:on .*\\()?(\\d[\\d.]*)").matcher(requireNonNull(alerts.get(alert)));
+    private double thresholdOf(String alert) {
+        Matcher number =
+                Pattern.compile("[<>] (?:on .*\\()?(\\d[\\d.]*)").matcher(requireNonNull(alertRulesByName.get(alert)));
         assertThat(number.find()).as(alert).isTrue();
         return Double.parseDouble(number.group(1));
     }
 
     private Run run(String... words) {
-        return Run.withOptions(words, cluster.options().toArray(String[]::new));
+        return Run.withOptions(words, cluster.connectionArgs().toArray(String[]::new));
     }
 
     private static Set<String> issueNames(JsonNode issues) {
@@ -175,8 +176,8 @@ final class HealthIssueCoverageTest {
 
     private static Set<String> expectedIssues(boolean singleSample) {
         Set<String> listed = new TreeSet<>(Set.of("NOT_KNOWN split"));
-        SUBJECTS.forEach((kind, thing) -> {
-            String inList = KINDS_IN_LISTS.getOrDefault(kind, kind);
+        SUBJECTS_BY_ISSUE_KIND.forEach((kind, thing) -> {
+            String inList = LIST_KIND_BY_EXPLAIN_KIND.getOrDefault(kind, kind);
             listed.add((singleSample && RATE_BASED_KINDS.contains(inList) ? "LATE" : inList) + " " + thing);
         });
         return listed;
@@ -186,7 +187,7 @@ final class HealthIssueCoverageTest {
     void everyIssueKindHasAScenario() {
         assertThat(EnumSet.complementOf(EnumSet.of(HealthIssueKind.NO_BROKER, HealthIssueKind.KEEPS)))
                 .extracting(HealthIssueKind::name)
-                .hasSameElementsAs(SUBJECTS.keySet());
+                .hasSameElementsAs(SUBJECTS_BY_ISSUE_KIND.keySet());
     }
 
     @Test
@@ -234,7 +235,7 @@ final class HealthIssueCoverageTest {
     void groupExplainReportsEveryIssueOfItsGroup() throws IOException {
         cluster.exposeGroups("shop");
         Map<String, Set<String>> expected = new HashMap<>(Map.of("well", Set.of("KEEPS well")));
-        SUBJECTS.forEach((kind, thing) -> {
+        SUBJECTS_BY_ISSUE_KIND.forEach((kind, thing) -> {
             if (Set.of(ConsolePage.GROUPS, ConsolePage.DEAD)
                     .contains(HealthIssueKind.valueOf(kind).page())) {
                 // Detecting a stalled consumer group takes a minute.
@@ -287,7 +288,7 @@ final class HealthIssueCoverageTest {
         cluster.exposeGroups(ALL_GROUPS);
 
         ParseResult parsed = ArgosyMain.commandLineFor(new String[] {"console"})
-                .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
+                .parseArgs(Stream.concat(Stream.of("console"), cluster.connectionArgs().stream())
                         .toArray(String[]::new));
         ClusterConnectionConfig config = ClusterConnectionOptions.of(
                         parsed.subcommand().commandSpec())
@@ -309,7 +310,7 @@ final class HealthIssueCoverageTest {
             Map<String, Integer> marks = new HashMap<>();
             for (String each : expectedIssues(false)) {
                 HealthIssueKind kind = HealthIssueKind.valueOf(each.substring(0, each.indexOf(' ')));
-                if (kind.level().needsAttention()) {
+                if (kind.severity().needsAttention()) {
                     marks.merge(kind.page().name().toLowerCase(Locale.ROOT), 1, Integer::sum);
                 }
             }
@@ -377,15 +378,15 @@ final class HealthIssueCoverageTest {
 
     @Test
     void alertThresholdsMatchHealthCheckThresholds() throws IOException {
-        String file = Files.readString(ALERTS);
+        String file = Files.readString(ALERTS_FILE);
 
         assertThat(Run.of("generate alerts").out())
                 .as("argosy generate alerts makes the file")
                 .isEqualTo(file);
         assertThat(Run.of("generate alerts --lag-threshold=5m").out()).isEqualTo(file.replace(") > 900", ") > 300"));
         assertThat(AlertThreshold.values())
-                .flatExtracting(AlertThreshold::alerts)
-                .isSubsetOf(alerts.keySet());
+                .flatExtracting(AlertThreshold::alertNames)
+                .isSubsetOf(alertRulesByName.keySet());
     }
 
     @Test
@@ -393,10 +394,10 @@ final class HealthIssueCoverageTest {
         // A standby registers with no name server, so 'cluster status' cannot have an issue for it.
         Set<String> named = new TreeSet<>(Set.of("ArgosyStandbyLags"));
         for (HealthIssueKind kind : HealthIssueKind.values()) {
-            assertThat(kind.alerts().isEmpty()).as(kind.name()).isEqualTo(NO_ALERT_REASONS.containsKey(kind));
-            named.addAll(kind.alerts());
+            assertThat(kind.alertNames().isEmpty()).as(kind.name()).isEqualTo(NO_ALERT_REASONS.containsKey(kind));
+            named.addAll(kind.alertNames());
         }
 
-        assertThat(named).hasSameElementsAs(alerts.keySet());
+        assertThat(named).hasSameElementsAs(alertRulesByName.keySet());
     }
 }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /** Renders health issues in Chinese by running the console's script in Node.js. */
 final class HealthIssueTexts {
 
-    private static final Path PAGES = Path.of("../console/src/main/resources/io/argosy/console/web");
+    private static final Path PAGES_DIRECTORY = Path.of("../console/src/main/resources/io/argosy/console/web");
 
     private static final String SCRIPT = """
             import fs from 'node:fs';
@@ -63,7 +63,7 @@ final class HealthIssueTexts {
                         .anyMatch(each -> Files.isExecutable(Path.of(each, "node"))),
                 "needs Node.js");
         for (String script : List.of("troubles.js", "components.js")) {
-            Files.copy(PAGES.resolve(script), directory.resolve(script));
+            Files.copy(PAGES_DIRECTORY.resolve(script), directory.resolve(script));
         }
         Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
         Files.writeString(directory.resolve("show.js"), SCRIPT);

@@ -42,7 +42,7 @@ final class NoBrokersTest {
 
     @BeforeEach
     void start() throws Exception {
-        secret = StandaloneNameServer.secret(directory);
+        secret = StandaloneNameServer.secretFile(directory);
         namesrv = StandaloneNameServer.start(reservation.ports(), secret);
     }
 
@@ -61,7 +61,7 @@ final class NoBrokersTest {
         for (String command : COMMANDS) {
             Run run = run(command);
 
-            assertThat(run.code()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
+            assertThat(run.exitCode()).as(command + ": " + run.err()).isEqualTo(CliExitCodes.NOT_REACHABLE);
             assertThat(run.err()).as(command).contains("no broker group is registered");
             assertThat(run.out()).as(command).isEmpty();
         }

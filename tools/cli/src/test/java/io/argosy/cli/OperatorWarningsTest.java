@@ -14,31 +14,31 @@ final class OperatorWarningsTest extends GrowingCluster {
     void repeatedUndeleteWithReplaceKeepsTheRestoredTopicOrGroup() throws IOException {
         for (String replacedIn : List.of("g1", "g2")) {
             String name = "sales-" + replacedIn;
-            json("topic create " + name + " --broker-group g1");
-            json("topic delete " + name + " --yes");
-            json("topic create " + name + " --broker-group " + replacedIn);
-            json("topic undelete " + name + " --replace");
+            runForJson("topic create " + name + " --broker-group g1");
+            runForJson("topic delete " + name + " --yes");
+            runForJson("topic create " + name + " --broker-group " + replacedIn);
+            runForJson("topic undelete " + name + " --replace");
 
             assertFails(CliExitCodes.REJECTED, "topic undelete " + name + " --replace", "has already been restored");
-            assertThat(text("topic describe " + name, "brokerGroup")).isEqualTo("g1");
+            assertThat(runForJsonField("topic describe " + name, "brokerGroup")).isEqualTo("g1");
         }
-        json("topic undelete sales-g1 --replace --id "
-                + deleted("topic", "sales-g1", "g1").get(0));
+        runForJson("topic undelete sales-g1 --replace --id "
+                + deletedResourceIds("topic", "sales-g1", "g1").get(0));
 
-        json("group create audit --attempts 3");
-        json("group delete audit --yes");
-        json("group create audit --attempts 4");
-        json("group undelete audit --replace");
+        runForJson("group create audit --attempts 3");
+        runForJson("group delete audit --yes");
+        runForJson("group create audit --attempts 4");
+        runForJson("group undelete audit --replace");
         assertFails(CliExitCodes.REJECTED, "group undelete audit --replace", "has already been restored");
-        assertThat(text("group describe audit", "attempts")).isEqualTo("3");
+        assertThat(runForJsonField("group describe audit", "attempts")).isEqualTo("3");
     }
 
     @Test
     void deletingAndReplacingAFifoTopicWarnsAboutOrder() throws IOException {
-        json("topic create steps --type fifo --broker-group g1");
+        runForJson("topic create steps --type fifo --broker-group g1");
         run("topic delete steps").assertErrContains("pause the topic's consumer groups");
         assertFails(CliExitCodes.OK, "topic delete steps --yes", "pause the topic's consumer groups");
-        json("topic create steps --type fifo --broker-group g1");
+        runForJson("topic create steps --type fifo --broker-group g1");
         runOk("g1", "produce steps -m placed --message-group order-42");
 
         assertFails(CliExitCodes.OK, "topic undelete steps --replace", "out of order");
@@ -46,7 +46,7 @@ final class OperatorWarningsTest extends GrowingCluster {
 
     @Test
     void seekAndStartPositionWarnThatBroadcastConsumersIgnoreThem() throws IOException {
-        json("topic create prices --broker-group g1");
+        runForJson("topic create prices --broker-group g1");
 
         assertFails(CliExitCodes.OK, "group create caches --from latest", "setConsumeFromWhere");
         assertFails(CliExitCodes.OK, "group seek caches prices --to-earliest", "offsets.json");

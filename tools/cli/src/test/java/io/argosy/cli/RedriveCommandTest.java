@@ -81,24 +81,26 @@ final class RedriveCommandTest extends GrowingCluster {
     @Test
     @Order(1)
     void redriveWarnsAboutOtherConsumerGroupsUnlessLimitedToOneGroup() throws Exception {
-        json("topic create orders --queues 1 --broker-group g1");
+        runForJson("topic create orders --queues 1 --broker-group g1");
         runOk("g1", "produce orders -m body");
         runOk("g1", "produce orders -m body");
         for (String group : List.of("billing", "mail")) {
-            json("group create " + group);
-            json("group seek " + group + " orders --to-earliest");
+            runForJson("group create " + group);
+            runForJson("group seek " + group + " orders --to-earliest");
         }
-        String id = text("dlq move billing orders 0 0", "messageId");
+        String id = runForJsonField("dlq move billing orders 0 0", "messageId");
 
-        assertThat(json("dlq redrive billing --dry-run").get("otherGroups").toString())
+        assertThat(runForJson("dlq redrive billing --dry-run")
+                        .get("otherGroups")
+                        .toString())
                 .isEqualTo("[\"mail\"]");
         run("dlq redrive billing --dry-run").assertOutContains("receive the messages again: mail.");
-        assertThat(text("dlq redrive billing --only-this-group --dry-run", "messages"))
+        assertThat(runForJsonField("dlq redrive billing --only-this-group --dry-run", "messages"))
                 .isEqualTo("1");
-        JsonNode redriven = json("dlq redrive billing --only-this-group");
+        JsonNode redriven = runForJson("dlq redrive billing --only-this-group");
         assertThat(redriven.get("messages").asInt()).isEqualTo(1);
         assertThat(redriven.get("otherGroups")).isEmpty();
-        json("dlq move billing orders 0 1");
+        runForJson("dlq move billing orders 0 1");
         assertThat(olderClientReceives("billing", 2)).isTrue();
         assertThat(olderClientReceives("mail", 2)).isFalse();
         try (ArgosyClient client = client("g1")) {
@@ -106,11 +108,11 @@ final class RedriveCommandTest extends GrowingCluster {
             assertThat(pulledOffsets(client, "mail", 3)).containsExactly(0L, 1L);
             assertThat(pulledOffsets(client, TopicBrowser.READER_GROUP, 3)).containsExactly(0L, 1L, 2L);
 
-            assertThat(json("dlq redrive billing").get("otherGroups").toString())
+            assertThat(runForJson("dlq redrive billing").get("otherGroups").toString())
                     .isEqualTo("[\"mail\"]");
             assertThat(pulledOffsets(client, "mail", 4)).containsExactly(0L, 1L, 3L);
         }
-        assertThat(json("message explain " + id).get("groups").findValuesAsText("name"))
+        assertThat(runForJson("message explain " + id).get("groups").findValuesAsText("name"))
                 .containsExactly("billing", "billing", "mail");
     }
 
@@ -122,16 +124,17 @@ final class RedriveCommandTest extends GrowingCluster {
         start(3);
         await().untilAsserted(
                         () -> run("raft features --broker-group g3").assertOutContains("g3 is at feature level 11"));
-        await().untilAsserted(() -> json("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
+        await().untilAsserted(() -> runForJson("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
         runOk("g3", "produce parcels -m body");
-        json("group create packing");
-        json("group seek packing parcels --to-earliest --broker-group g3");
-        json("dlq move packing parcels 0 0 --broker-group g3");
+        runForJson("group create packing");
+        runForJson("group seek packing parcels --to-earliest --broker-group g3");
+        runForJson("dlq move packing parcels 0 0 --broker-group g3");
 
         assertFails(
                 CliExitCodes.REJECTED, "dlq redrive packing --only-this-group --dry-run --broker-group g3", "level");
         assertFails(CliExitCodes.REJECTED, "dlq redrive packing --only-this-group --broker-group g3", "level");
 
-        assertThat(text("dlq redrive packing --broker-group g3", "messages")).isEqualTo("1");
+        assertThat(runForJsonField("dlq redrive packing --broker-group g3", "messages"))
+                .isEqualTo("1");
     }
 }

@@ -26,12 +26,12 @@ final class RekeyTest {
     @AutoClose
     private ClusterSettingsGroups groups;
 
-    private String before = "";
+    private String oldSecretText = "";
 
     @BeforeEach
     void start() throws IOException {
         groups = new ClusterSettingsGroups(directory, "a", "b");
-        before = Files.readString(groups.secretFile);
+        oldSecretText = Files.readString(groups.secretFile);
         groups.run("user create shop").assertSucceeded();
         groups.run("user secret shop").assertSucceeded();
     }
@@ -46,15 +46,15 @@ final class RekeyTest {
 
     @Test
     void oldSecretDecryptsNothingAfterRotation() throws IOException {
-        Files.writeString(groups.secretFile, before + "\n---\n" + NEW_SECRET + "\n");
+        Files.writeString(groups.secretFile, oldSecretText + "\n---\n" + NEW_SECRET + "\n");
         groups.reloadSecretFile();
         UserSecretCipher stolen =
-                UserSecretCipher.of(settings(), secret(before)).orElseThrow();
+                UserSecretCipher.of(settings(), secret(oldSecretText)).orElseThrow();
 
         groups.run("cluster rekey --end")
                 .assertSucceeded()
                 .assertOutContains("remove the older secret and the --- line from the secret file");
-        assertThat(UserSecretCipher.of(settings(), secret(before))).isEmpty();
+        assertThat(UserSecretCipher.of(settings(), secret(oldSecretText))).isEmpty();
         UserSecretCipher cipher =
                 UserSecretCipher.of(settings(), secret(NEW_SECRET)).orElseThrow();
         assertThat(settings().getUsers(0).getSecretsList()).hasSize(2).allSatisfy(each -> {
@@ -70,7 +70,7 @@ final class RekeyTest {
     @Test
     void rekeyChangesNothingAndListsServersThatLackTheNewSecret() throws IOException {
         ClusterSettings unchanged = settings();
-        Files.writeString(groups.secretFile, before + "\n---\n" + NEW_SECRET + "\n");
+        Files.writeString(groups.secretFile, oldSecretText + "\n---\n" + NEW_SECRET + "\n");
 
         groups.run("cluster rekey --end")
                 .assertFailed(CliExitCodes.REJECTED, "replica a/1, replica b/1", "nothing was changed");

@@ -21,7 +21,7 @@ import picocli.CommandLine;
  * The exit code and output of a command that ran in this process. In every argument list, the first element is split at
  * spaces and the others are passed unchanged: {@code Run.of("produce orders -m", "two words")}.
  */
-public record Run(int code, String out, String err) {
+public record Run(int exitCode, String out, String err) {
 
     public static Run of(String... args) {
         return writingTo(new StringWriter(), new StringWriter(), args);
@@ -32,7 +32,7 @@ public record Run(int code, String out, String err) {
     }
 
     /** Splits the first argument at spaces. */
-    public static String[] words(String... args) {
+    public static String[] splitArgs(String... args) {
         return args.length == 0 ? args : concat(args[0].split(" ", -1), Arrays.copyOfRange(args, 1, args.length));
     }
 
@@ -43,7 +43,7 @@ public record Run(int code, String out, String err) {
     /** Parses connection options without running a command. */
     public static ClusterConnectionOptions connectionOptions(String... args) {
         StubCommand command = new StubCommand();
-        new CommandLine(command).parseArgs(words(args));
+        new CommandLine(command).parseArgs(splitArgs(args));
         return command.connection;
     }
 
@@ -59,7 +59,7 @@ public record Run(int code, String out, String err) {
     }
 
     /** Runs a command, and runs {@code action} on the command's thread when it first prints the text. */
-    public static Run interleaved(String text, Runnable action, String... args) {
+    public static Run runWithActionOnOutput(String text, Runnable action, String... args) {
         AtomicBoolean done = new AtomicBoolean();
         Supplier<StringWriter> watched = () -> new StringWriter() {
             @Override
@@ -76,7 +76,7 @@ public record Run(int code, String out, String err) {
 
     /** Returns the exit code. A command without {@code --timeout} gets {@link TestClusters#TIMEOUT}. */
     public static int execute(PrintWriter out, PrintWriter err, String... args) {
-        return ArgosyMain.commandLineFor(words(args))
+        return ArgosyMain.commandLineFor(splitArgs(args))
                 .setOut(out)
                 .setErr(err)
                 .setExecutionStrategy(parsed -> {
@@ -85,7 +85,7 @@ public record Run(int code, String out, String err) {
                                     .ifPresent(options -> options.setDefaultTimeout(TestClusters.TIMEOUT)));
                     return new CommandLine.RunLast().execute(parsed);
                 })
-                .execute(words(args));
+                .execute(splitArgs(args));
     }
 
     /** Runs a command with the cluster secret. */
@@ -136,7 +136,7 @@ public record Run(int code, String out, String err) {
     }
 
     public Run assertExitCode(int expected) {
-        assertThat(code).as("%s", this).isEqualTo(expected);
+        assertThat(exitCode).as("%s", this).isEqualTo(expected);
         return this;
     }
 

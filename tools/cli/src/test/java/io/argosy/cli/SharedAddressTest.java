@@ -159,7 +159,7 @@ final class SharedAddressTest {
             try (RemotingSocket socket = new RemotingSocket(server.toString());
                     ArgosyClient client = TestClusters.client(server.toString())) {
                 String route =
-                        socket.call(GET_ROUTE_CODE, Map.of("topic", "new"), "").text();
+                        socket.call(GET_ROUTE_CODE, Map.of("topic", "new"), "").bodyText();
 
                 assertThat(Pattern.compile("[\\d.]+:\\d+")
                                 .matcher(route)
@@ -179,7 +179,7 @@ final class SharedAddressTest {
         Map<String, String> group = Map.of("consumerGroup", "remoting");
         try (RemotingSocket other = consumer("other");
                 RemotingSocket reconnected = new RemotingSocket(sharedAddress.toString())) {
-            assertThat(other.call(MEMBER_LIST_CODE, group, "").text()).contains("other");
+            assertThat(other.call(MEMBER_LIST_CODE, group, "").bodyText()).contains("other");
 
             assertThat(reconnected.call(MEMBER_LIST_CODE, group, "").remark()).contains("has not sent a heartbeat");
         }

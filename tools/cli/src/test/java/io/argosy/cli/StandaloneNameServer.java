@@ -13,7 +13,7 @@ public final class StandaloneNameServer {
     private StandaloneNameServer() {}
 
     /** @return the new file that all processes of the cluster share */
-    public static Path secret(Path directory) throws IOException {
+    public static Path secretFile(Path directory) throws IOException {
         return Files.writeString(directory.resolve("cluster.secret"), "5".repeat(64));
     }
 

@@ -92,14 +92,14 @@ public final class TestClusters {
     /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */
     public static BrokerConfig.Raft raftConfig(int replicas) {
         return new BrokerConfig.Raft(
-                RaftConfig.ElectionTiming.relaxed(replicas),
+                RaftConfig.ElectionTiming.withLongTestTimeouts(replicas),
                 RaftConfig.ReplicationLimits.DEFAULT,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 1L << 30));
     }
 
     /** Waits until servers that a test started itself pass {@link ClusterReadiness}. */
     public static void awaitReady(Collection<Broker> brokers, Namesrv namesrv) {
-        await().untilAsserted(() -> assertThat(ClusterReadiness.problem(
+        await().untilAsserted(() -> assertThat(ClusterReadiness.notReadyReason(
                         brokers.stream().map(Broker::replicaState).toList(),
                         namesrv.clientAddress(),
                         Feature.LEVEL_SUPPORTED))

@@ -25,7 +25,7 @@ final class TextTest {
     void undecodableArgumentsAreRecoveredFromRawBytes() {
         byte[] commandLine = "java\0-cp\0x\0Main\0produce\0-m\0Grüße 订单\0\0".getBytes(UTF_8);
 
-        assertThat(ArgumentCharsetRecovery.read(
+        assertThat(ArgumentCharsetRecovery.recoverArguments(
                         commandLine, new String[] {"produce", "-m", REPLACEMENT_CHARS, ""}, Optional.empty()))
                 .containsExactly("produce", "-m", "Grüße 订单", "");
     }
@@ -36,9 +36,9 @@ final class TextTest {
         byte[] commandLine = "java\0-m\0订单\0".getBytes(gbk);
         String[] args = {"-m", REPLACEMENT_CHARS};
 
-        assertThat(ArgumentCharsetRecovery.read(commandLine, args, Optional.of(gbk)))
+        assertThat(ArgumentCharsetRecovery.recoverArguments(commandLine, args, Optional.of(gbk)))
                 .containsExactly("-m", "订单");
-        assertThatThrownBy(() -> ArgumentCharsetRecovery.read(commandLine, args, Optional.empty()))
+        assertThatThrownBy(() -> ArgumentCharsetRecovery.recoverArguments(commandLine, args, Optional.empty()))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("argument 2")
                 .hasMessageContaining("UTF-8");
@@ -73,7 +73,7 @@ final class TextTest {
 
     private static String printedText(String text, Destination kind) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        PrintWriter writer = StandardOutput.escapedOnTerminal(new StandardOutput(bytes, kind));
+        PrintWriter writer = StandardOutput.escapingWriterIfTerminal(new StandardOutput(bytes, kind));
         writer.print(text);
         writer.flush();
         return bytes.toString(UTF_8);

@@ -59,7 +59,7 @@ final class TwoGroupsTest extends GrowingCluster {
         });
     }
 
-    private long messages(String topic) throws IOException {
+    private long messageCount(String topic) throws IOException {
         return sumQueueField(topic, "messages").values().stream()
                 .mapToLong(Long::longValue)
                 .sum();
@@ -83,7 +83,7 @@ final class TwoGroupsTest extends GrowingCluster {
     @Test
     @Order(1)
     void messageReachesTheBrokerGroupOfItsTopicThroughAnyServer() throws IOException {
-        json("topic create orders --broker-group g2");
+        runForJson("topic create orders --broker-group g2");
         awaitRoutes("orders");
         runOk("g1", "produce orders -m", "an order");
         assertThat(sumQueueField("orders", "messages")).isEqualTo(Map.of("g2", 1L));
@@ -97,60 +97,67 @@ final class TwoGroupsTest extends GrowingCluster {
     @Test
     @Order(2)
     void commandsAggregateResponsesOfAllBrokerGroups() throws IOException {
-        assertThat(text("topic create both --queues 12 --groups 2", "brokerGroup"))
+        assertThat(runForJsonField("topic create both --queues 12 --groups 2", "brokerGroup"))
                 .isEqualTo("g1,g2");
         assertThat(sumQueueField("both", "")).isEqualTo(Map.of("g1", 6L, "g2", 6L));
         assertFails(CliExitCodes.REJECTED, "topic create both", "exists");
-        assertThat(text("topic create both --if-not-exists", "queues")).isEqualTo("12");
-        assertThat(text("topic alter both --queues +3", "queues")).isEqualTo("15");
+        assertThat(runForJsonField("topic create both --if-not-exists", "queues"))
+                .isEqualTo("12");
+        assertThat(runForJsonField("topic alter both --queues +3", "queues")).isEqualTo("15");
         assertFails(CliExitCodes.REJECTED, "topic alter both --queues 14", "has 15 queues");
         assertFails(CliExitCodes.REJECTED, "topic alter both --type fifo", "one broker group");
         assertFails(CliExitCodes.REJECTED, "topic create steps --type fifo --groups 2", "one broker group");
         assertFails(CliExitCodes.REJECTED, "topic create wide --groups 3", "2 can host it");
 
         produceToAllBrokerGroups("both");
-        long messages = messages("both");
+        long messages = messageCount("both");
         receive("both", "billing", messages);
-        assertThat(text("group describe billing", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(json("group seek billing both --to-earliest").get("again").asLong())
+        assertThat(runForJsonField("group describe billing", "brokerGroup")).isEqualTo("g1,g2");
+        assertThat(runForJson("group seek billing both --to-earliest")
+                        .get("again")
+                        .asLong())
                 .isEqualTo(messages);
         assertFails(CliExitCodes.USAGE, "group seek billing both --to-offset 0", "--broker-group");
-        assertThat(text("group pause billing --for 1h", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(text("dlq redrive billing", "brokerGroup")).isEqualTo("g1,g2");
+        assertThat(runForJsonField("group pause billing --for 1h", "brokerGroup"))
+                .isEqualTo("g1,g2");
+        assertThat(runForJsonField("dlq redrive billing", "brokerGroup")).isEqualTo("g1,g2");
         run("raft status").assertOutContains("group g1, term", "group g2, term");
         run("raft scrub").assertOutContains("replica g1/1: ", "replica g2/1: ");
 
         for (String group : List.of("g1", "g2")) {
-            json("topic create of-" + group + " --broker-group " + group);
+            runForJson("topic create of-" + group + " --broker-group " + group);
             awaitRoutes("of-" + group);
             runOk("g1", "produce", "of-" + group, "-m", "x", "-k", "order-7");
         }
         run("message query --key order-7").assertOutContains("of-g1", "of-g2");
         runOk("g1", "produce of-g2 -m later --after 1h");
-        json("timer recall " + json("timer list").at("/items/0/recallHandle").asText());
+        runForJson("timer recall "
+                + runForJson("timer list").at("/items/0/recallHandle").asText());
 
-        json("topic create short-lived --groups 2");
-        json("group create short-lived --attempts 3");
-        assertThat(text("topic delete short-lived --yes", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(text("group delete short-lived --yes", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(text("group undelete short-lived", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(text("group describe short-lived", "attempts")).isEqualTo("3");
-        assertThat(json("group delete short-lived --permanent --yes").has("until"))
+        runForJson("topic create short-lived --groups 2");
+        runForJson("group create short-lived --attempts 3");
+        assertThat(runForJsonField("topic delete short-lived --yes", "brokerGroup"))
+                .isEqualTo("g1,g2");
+        assertThat(runForJsonField("group delete short-lived --yes", "brokerGroup"))
+                .isEqualTo("g1,g2");
+        assertThat(runForJsonField("group undelete short-lived", "brokerGroup")).isEqualTo("g1,g2");
+        assertThat(runForJsonField("group describe short-lived", "attempts")).isEqualTo("3");
+        assertThat(runForJson("group delete short-lived --permanent --yes").has("until"))
                 .isFalse();
         assertFails(
                 CliExitCodes.REJECTED,
                 "group undelete short-lived",
                 "no deleted consumer group short-lived can be restored");
-        json("topic delete short-lived --deleted --yes");
-        assertThat(json("topic list --deleted").get("items")).isEmpty();
+        runForJson("topic delete short-lived --deleted --yes");
+        assertThat(runForJson("topic list --deleted").get("items")).isEmpty();
     }
 
     @Test
     @Order(3)
     void undeleteUnderLoadLosesNoAcknowledgedMessage() throws Exception {
-        json("topic create sales --groups 2");
+        runForJson("topic create sales --groups 2");
         produceToAllBrokerGroups("sales");
-        long before = messages("sales");
+        long before = messageCount("sales");
         receive("sales", "accounts", before);
         Set<String> acknowledged = ConcurrentHashMap.newKeySet();
         AtomicBoolean stop = new AtomicBoolean();
@@ -159,7 +166,7 @@ final class TwoGroupsTest extends GrowingCluster {
         try {
             awaitMoreAcks(acknowledged);
             run("topic delete sales --yes").assertOutContains("'argosy topic undelete sales' restores it");
-            await().until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
+            await().until(() -> run("topic describe sales").exitCode() == 0 && messageCount("sales") > 0);
 
             assertFails(CliExitCodes.REJECTED, "topic undelete sales", "the name is taken");
             run("topic undelete sales --replace")
@@ -169,30 +176,31 @@ final class TwoGroupsTest extends GrowingCluster {
             stop.set(true);
             load.join();
         }
-        json("topic undelete --as=sales-new sales");
+        runForJson("topic undelete --as=sales-new sales");
 
-        assertThat(text("topic describe sales", "brokerGroup")).isEqualTo("g1,g2");
-        assertThat(json("group describe accounts").get("lag").asLong()).isEqualTo(messages("sales") - before);
+        assertThat(runForJsonField("topic describe sales", "brokerGroup")).isEqualTo("g1,g2");
+        assertThat(runForJson("group describe accounts").get("lag").asLong()).isEqualTo(messageCount("sales") - before);
         await().untilAsserted(() -> {
-            ids("sales").forEach(acknowledged::remove);
-            ids("sales-new").forEach(acknowledged::remove);
+            messageIds("sales").forEach(acknowledged::remove);
+            messageIds("sales-new").forEach(acknowledged::remove);
             assertThat(acknowledged).as("lost").isEmpty();
         });
-        receive("sales-new", "accounts", messages("sales-new"));
+        receive("sales-new", "accounts", messageCount("sales-new"));
 
         assertFails(
                 CliExitCodes.OK,
                 "topic alter sales --retention 1m",
-                "deleted: " + String.format(Locale.ROOT, "%,d", messages("sales")));
-        assertThat(text("topic describe sales", "oldRetentionMillis")).isEqualTo("259200000");
-        assertThat(json("topic alter sales --retention 2h --immediately").has("retentionFrom"))
+                "deleted: " + String.format(Locale.ROOT, "%,d", messageCount("sales")));
+        assertThat(runForJsonField("topic describe sales", "oldRetentionMillis"))
+                .isEqualTo("259200000");
+        assertThat(runForJson("topic alter sales --retention 2h --immediately").has("retentionFrom"))
                 .isFalse();
     }
 
     @Test
     @Order(3)
     void undeleteIsRejectedWhileAConsumerReadsTheReplacementTopic() throws IOException {
-        json("topic create stock --groups 2 --queues 2");
+        runForJson("topic create stock --groups 2 --queues 2");
         QueueRef queue = new QueueRef("stock", "g2", 0);
         awaitRoutes("stock");
         runOk("g1", "produce stock --count 3 --queue 1");
@@ -200,10 +208,10 @@ final class TwoGroupsTest extends GrowingCluster {
                 PullConsumer before = client.pullConsumer("counters").build()) {
             before.commit(queue, 1);
         }
-        json("topic delete stock --yes");
-        List<String> inFirst = deleted("topic", "stock", "g1");
-        String oldId = deleted("topic", "stock", "g2").get(0);
-        json("topic create stock --groups 2 --queues 2");
+        runForJson("topic delete stock --yes");
+        List<String> inFirst = deletedResourceIds("topic", "stock", "g1");
+        String oldId = deletedResourceIds("topic", "stock", "g2").get(0);
+        runForJson("topic create stock --groups 2 --queues 2");
         awaitRoutes("stock");
         runOk("g1", "produce stock --count 2 --queue 1");
 
@@ -219,27 +227,28 @@ final class TwoGroupsTest extends GrowingCluster {
                     "topic undelete stock --replace",
                     " of consumer group counters. They would apply");
             assertThat(sumQueueField("stock", "messages")).isEqualTo(Map.of("g1", 0L, "g2", 2L));
-            assertThat(deleted("topic", "stock", "g2")).containsExactly(oldId);
-            assertThat(deleted("topic", "stock", "g1")).isEqualTo(inFirst);
+            assertThat(deletedResourceIds("topic", "stock", "g2")).containsExactly(oldId);
+            assertThat(deletedResourceIds("topic", "stock", "g1")).isEqualTo(inFirst);
 
             // Replacing in two steps is rejected too, but the topic that the consumer has read can be restored.
-            json("topic delete stock --yes --broker-group g2");
+            runForJson("topic delete stock --yes --broker-group g2");
             assertFails(
                     CliExitCodes.REJECTED,
                     "topic undelete stock --broker-group g2 --id " + oldId,
                     " of consumer group counters");
             // A topic of another name is rejected, although it was deleted later.
-            json("topic create spare --broker-group g2");
-            json("topic delete spare --yes");
+            runForJson("topic create spare --broker-group g2");
+            runForJson("topic delete spare --yes");
             assertFails(
                     CliExitCodes.REJECTED,
                     "topic undelete spare --as stock --broker-group g2",
                     " of consumer group counters");
-            json("topic undelete spare");
-            json("topic undelete stock --broker-group g2");
+            runForJson("topic undelete spare");
+            runForJson("topic undelete stock --broker-group g2");
         }
         awaitConsumers("counters", 0);
-        assertThat(text("topic undelete stock --replace", "brokerGroup")).isEqualTo("g1,g2");
+        assertThat(runForJsonField("topic undelete stock --replace", "brokerGroup"))
+                .isEqualTo("g1,g2");
         awaitRoutes("stock");
         try (ArgosyClient client = client("g1");
                 PullConsumer after = client.pullConsumer("counters").build()) {
@@ -249,34 +258,35 @@ final class TwoGroupsTest extends GrowingCluster {
 
     private void awaitConsumers(String group, int count) {
         await().untilAsserted(() ->
-                assertThat(json("group describe " + group).get("clients")).hasSize(count));
+                assertThat(runForJson("group describe " + group).get("clients")).hasSize(count));
     }
 
     @Test
     @Order(3)
     void undeleteUnderANewNameWarnsAboutOpenTransactions() throws IOException {
-        json("topic create bills --broker-group g1");
+        runForJson("topic create bills --broker-group g1");
         awaitRoutes("bills");
-        json("group create clerks");
-        json("group seek clerks bills --to-earliest");
+        runForJson("group create clerks");
+        runForJson("group seek clerks bills --to-earliest");
         try (ArgosyClient client = client("g1");
                 Producer producer = client.producer().build()) {
             var unused = producer.sendInTransaction(Message.of("bills", new byte[1]));
         }
-        json("topic delete bills --yes");
+        runForJson("topic delete bills --yes");
         assertThat(run("topic undelete bills").out()).contains("was restored").doesNotContain("transaction");
-        json("topic delete bills --yes");
+        runForJson("topic delete bills --yes");
 
         run("topic undelete bills --as bills-old")
                 .assertOutContains(
                         "1 open transaction: producers of bills receive no status checks",
                         "argosy txn list",
                         "consumers of bills do not read the restored topic. Subscribe them to bills-old too");
-        json("txn commit " + json("txn list").at("/items/0/transactionId").asText());
-        await().until(() -> messages("bills-old") == 1);
+        runForJson("txn commit "
+                + runForJson("txn list").at("/items/0/transactionId").asText());
+        await().until(() -> messageCount("bills-old") == 1);
     }
 
-    private List<String> ids(String topic) throws IOException {
+    private List<String> messageIds(String topic) throws IOException {
         List<String> ids = new ArrayList<>();
         ObjectMapper mapper = new ObjectMapper();
         for (String line : run("consume " + topic + " --until-end -o jsonl").lines()) {
@@ -306,11 +316,11 @@ final class TwoGroupsTest extends GrowingCluster {
     @Test
     @Order(3)
     void offlineConsumerGroupGetsAllMessagesAfterTopicExpansion() throws Exception {
-        json("topic create growing --broker-group g1 --queues 2 --retention 2h");
-        json("group create away --from latest");
+        runForJson("topic create growing --broker-group g1 --queues 2 --retention 2h");
+        runForJson("group create away --from latest");
         await().until(() -> {
             receive("growing", "away", 0);
-            return !json("group describe away").get("queues").isEmpty();
+            return !runForJson("group describe away").get("queues").isEmpty();
         });
 
         CompletableFuture<Run> spread =
@@ -325,10 +335,10 @@ final class TwoGroupsTest extends GrowingCluster {
         produceToAllBrokerGroups("growing");
 
         assertThat(sumQueueField("growing", "")).isEqualTo(Map.of("g1", 2L, "g2", 2L));
-        assertThat(text("topic describe growing --broker-group g2", "retentionMillis"))
+        assertThat(runForJsonField("topic describe growing --broker-group g2", "retentionMillis"))
                 .isEqualTo("7200000");
-        receive("growing", "away", messages("growing"));
-        assertThat(json("topic spread growing").get("items").findValuesAsText("brokerGroup"))
+        receive("growing", "away", messageCount("growing"));
+        assertThat(runForJson("topic spread growing").get("items").findValuesAsText("brokerGroup"))
                 .containsExactly("g1", "g2");
         run("produce growing -m x --queue 2").assertOutContains("in queue 0 of broker group g2 at");
         assertThat(run("consume growing --from -1 --until-end").out()).containsPattern("g2:0/\\d+  x");

@@ -80,7 +80,7 @@ import java.util.stream.Stream;
  */
 public final class UnhealthyCluster implements AutoCloseable {
 
-    private static final List<String> LIMITED_GAUGES = List.of(
+    private static final List<String> GAUGES_WITH_LIMITS = List.of(
             "argosy_client_connections",
             "argosy_client_request_bytes",
             "argosy_client_answer_bytes",
@@ -96,23 +96,23 @@ public final class UnhealthyCluster implements AutoCloseable {
     /** Consumer groups make progress with each poll. */
     final AtomicLong pollCount = new AtomicLong();
 
-    private final ToDoubleFunction<String> limits;
+    private final ToDoubleFunction<String> alertThresholds;
     private final Path secretFile;
     private final List<Server> servers = new ArrayList<>();
     private final List<GroupView> groups = new ArrayList<>();
     private final String endpoints;
 
     /** Holds a port at which nothing listens. */
-    private final Socket closed = new Socket();
+    private final Socket nonListeningSocket = new Socket();
 
     private volatile List<String> visibleGroups = List.of();
 
-    /** @param limits the threshold of each alert; {@code ill} is just beyond it, {@code shop} just within */
-    UnhealthyCluster(Path directory, ToDoubleFunction<String> limits) throws IOException {
-        this.limits = limits;
-        secretFile = StandaloneNameServer.secret(directory);
-        closed.bind(ANY_PORT);
-        String nowhere = "127.0.0.1:" + closed.getLocalPort();
+    /** @param alertThresholds the threshold of each alert; {@code ill} is just beyond it, {@code shop} just within */
+    UnhealthyCluster(Path directory, ToDoubleFunction<String> alertThresholds) throws IOException {
+        this.alertThresholds = alertThresholds;
+        secretFile = StandaloneNameServer.secretFile(directory);
+        nonListeningSocket.bind(ANY_PORT);
+        String nowhere = "127.0.0.1:" + nonListeningSocket.getLocalPort();
         endpoints = start(NettyServerBuilder.forAddress(ANY_PORT)
                 .addService(ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
                         .addMethod(
@@ -134,13 +134,14 @@ public final class UnhealthyCluster implements AutoCloseable {
                         DeletedUnread.newBuilder().setTopic("%DLQ%loses").setMessages(4))
                 .addDeletedWithoutGroup(
                         DeletedUnread.newBuilder().setTopic("invoices").setMessages(100));
-        group(
+        addBrokerGroup(
                 "shop",
                 1,
-                replica(1, within, this::shopResponse),
-                replica(2, replicaStatus(2, "FOLLOWER"), this::shopResponse).setClientAddress(nowhere));
-        group("full", 1, replica(1, fullDiskReplica(), UnhealthyCluster::withFifoTopic));
-        group(
+                replica(1, within, this::responseOfShopBrokerGroup),
+                replica(2, replicaStatus(2, "FOLLOWER"), this::responseOfShopBrokerGroup)
+                        .setClientAddress(nowhere));
+        addBrokerGroup("full", 1, replica(1, fullDiskReplica(), UnhealthyCluster::responseWithFifoTopic));
+        addBrokerGroup(
                 "ill",
                 1,
                 replica(1, unhealthyReplica(), any -> Optional.empty()),
@@ -149,15 +150,18 @@ public final class UnhealthyCluster implements AutoCloseable {
                         replicaStatus(2, "FOLLOWER").setDiskState("SLOW").setCatchup(Catchup.getDefaultInstance()),
                         any -> Optional.empty()),
                 replicaView(3, nowhere).setConnected(false));
-        group(
+        addBrokerGroup(
                 "lost",
                 1,
-                replica(1, replicaStatus(1, "LEADER"), UnhealthyCluster::withoutTransactions),
-                replica(2, replicaStatus(2, "UNBORN").setStoreUuid(store(9)), UnhealthyCluster::withoutTransactions));
-        group(
+                replica(1, replicaStatus(1, "LEADER"), UnhealthyCluster::responseWithoutTransactions),
+                replica(
+                        2,
+                        replicaStatus(2, "UNBORN").setStoreUuid(storeUuid(9)),
+                        UnhealthyCluster::responseWithoutTransactions));
+        addBrokerGroup(
                 "split",
                 1, // The name server does not know yet.
-                replica(1, replicaStatus(1, "PRE_CANDIDATE").setLeaderId(0), UnhealthyCluster::withoutLeader),
+                replica(1, replicaStatus(1, "PRE_CANDIDATE").setLeaderId(0), UnhealthyCluster::responseWithoutLeader),
                 replicaView(2, nowhere));
     }
 
@@ -166,7 +170,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         visibleGroups = List.of(names);
     }
 
-    List<String> options() {
+    List<String> connectionArgs() {
         return List.of("--endpoints=" + endpoints, "--secret-file=" + secretFile, "--timeout=60s");
     }
 
@@ -176,7 +180,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         return "127.0.0.1:" + server.getPort();
     }
 
-    private void group(String name, int leader, ReplicaView.Builder... replicas) {
+    private void addBrokerGroup(String name, int leader, ReplicaView.Builder... replicas) {
         GroupView.Builder group = GroupView.newBuilder().setName(name).setLeaderId(leader);
         List.of(replicas).forEach(group::addReplicas);
         groups.add(group.build());
@@ -197,14 +201,14 @@ public final class UnhealthyCluster implements AutoCloseable {
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
         Function<Object, Optional<Message>> respond =
                 request -> request instanceof DescribeReplicaRequest ? Optional.of(described) : rest.apply(request);
-        AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> add(service, method, respond));
-        NettyServerBuilder guarded = PeerEndpoints.listener(ANY_PORT, 4 << 20);
+        AdminGrpc.getServiceDescriptor().getMethods().forEach(method -> addCannedMethod(service, method, respond));
+        NettyServerBuilder guarded = PeerEndpoints.serverBuilder(ANY_PORT, 4 << 20);
         new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
                 .secureListener(guarded);
         return replicaView(id, start(guarded.addService(service.build())));
     }
 
-    private static <Q, A> void add(
+    private static <Q, A> void addCannedMethod(
             ServerServiceDefinition.Builder service,
             MethodDescriptor<Q, A> method,
             Function<Object, Optional<Message>> response) {
@@ -223,7 +227,7 @@ public final class UnhealthyCluster implements AutoCloseable {
     }
 
     /** The broker group {@code shop} hosts the same FIFO topic. */
-    private static Optional<Message> withFifoTopic(Object request) {
+    private static Optional<Message> responseWithFifoTopic(Object request) {
         return request instanceof ListTopicsRequest
                 ? Optional.of(ListTopicsResponse.newBuilder()
                         .addTopics(TopicInfo.newBuilder().setName("steps").setType(TopicType.TOPIC_TYPE_FIFO))
@@ -232,11 +236,11 @@ public final class UnhealthyCluster implements AutoCloseable {
     }
 
     /** Simulates an older broker: a response of the wrong type stands for "not implemented". */
-    private static Optional<Message> withoutTransactions(Object request) {
+    private static Optional<Message> responseWithoutTransactions(Object request) {
         return request instanceof ListTransactionsRequest asked ? Optional.of(asked) : Optional.empty();
     }
 
-    private static Optional<Message> withoutLeader(Object request) {
+    private static Optional<Message> responseWithoutLeader(Object request) {
         return request instanceof ListTransactionsRequest
                 ? Optional.of(ListTransactionsResponse.newBuilder()
                         .addTransactions(
@@ -247,7 +251,7 @@ public final class UnhealthyCluster implements AutoCloseable {
 
     // ---- replicas ----
 
-    private static ByteString store(int id) {
+    private static ByteString storeUuid(int id) {
         return ByteString.copyFromUtf8("store " + id);
     }
 
@@ -257,11 +261,11 @@ public final class UnhealthyCluster implements AutoCloseable {
                 .setRole(role)
                 .setLeaderId(1)
                 .setDiskState("OK")
-                .setStoreUuid(store(id))
+                .setStoreUuid(storeUuid(id))
                 .setEncryption(EncryptionInfo.newBuilder().setPeersRequired(true));
         for (int member = 1; member <= 3; member++) {
             own.addMembers(
-                    MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(store(member)));
+                    MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(storeUuid(member)));
         }
         return own;
     }
@@ -284,7 +288,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                 .addPeers(PeerProgress.newBuilder().setReplicaId(3).setSilent(true))
                 .addDamage(DamageReport.getDefaultInstance())
                 .setKeptOut("another one has its data")
-                .setRecentLeaderChanges((int) limits.applyAsDouble("ArgosyLeaderChangesOften") + 1)
+                .setRecentLeaderChanges((int) alertThresholds.applyAsDouble("ArgosyLeaderChangesOften") + 1)
                 .setOpenToAll(true)
                 .addNameServers(NameServerInfo.newBuilder().setAddress("one:1").setState("UNREACHABLE"))
                 .addNameServers(NameServerInfo.newBuilder()
@@ -301,12 +305,12 @@ public final class UnhealthyCluster implements AutoCloseable {
 
     /** @param share the fraction of each threshold that is used */
     private DescribeReplicaResponse.Builder withResourceUse(DescribeReplicaResponse.Builder own, double share) {
-        return own.addAllGauges(gauges(share, limits))
-                .setClockAheadMillis((long) (1000 * share * limits.applyAsDouble("ArgosyClockWrong")))
+        return own.addAllGauges(gauges(share, alertThresholds))
+                .setClockAheadMillis((long) (1000 * share * alertThresholds.applyAsDouble("ArgosyClockWrong")))
                 .setBackup(BackupInfo.newBuilder()
-                        .setLagMillis((long) (1000 * share * limits.applyAsDouble("ArgosyBackupLags"))))
+                        .setLagMillis((long) (1000 * share * alertThresholds.applyAsDouble("ArgosyBackupLags"))))
                 .setDiskBytes(1_000_000)
-                .setDiskFreeBytes((long) (1_000_000 * limits.applyAsDouble("ArgosyDiskNearlyFull") / share));
+                .setDiskFreeBytes((long) (1_000_000 * alertThresholds.applyAsDouble("ArgosyDiskNearlyFull") / share));
     }
 
     private static List<GaugeValue> gauges(double share, ToDoubleFunction<String> limits) {
@@ -316,9 +320,9 @@ public final class UnhealthyCluster implements AutoCloseable {
                 "ArgosyClientMemoryFull",
                 "ArgosyHeldMemoryFull");
         List<GaugeValue> gauges = new ArrayList<>();
-        for (int i = 0; i < LIMITED_GAUGES.size(); i++) {
-            gauges.add(gauge(LIMITED_GAUGES.get(i), "", 1000 * share * limits.applyAsDouble(alerts.get(i))));
-            gauges.add(gauge(LIMITED_GAUGES.get(i) + "_max", "", 1000));
+        for (int i = 0; i < GAUGES_WITH_LIMITS.size(); i++) {
+            gauges.add(gauge(GAUGES_WITH_LIMITS.get(i), "", 1000 * share * limits.applyAsDouble(alerts.get(i))));
+            gauges.add(gauge(GAUGES_WITH_LIMITS.get(i) + "_max", "", 1000));
         }
         gauges.add(gauge("argosy_raft_follower_lag_seconds", "2", share * limits.applyAsDouble("ArgosyReplicaLags")));
         gauges.add(
@@ -336,7 +340,7 @@ public final class UnhealthyCluster implements AutoCloseable {
 
     // ---- consumer groups, each named after its health issue ----
 
-    private Optional<Message> shopResponse(Object request) {
+    private Optional<Message> responseOfShopBrokerGroup(Object request) {
         if (request instanceof ListGroupsRequest list) {
             return Optional.of(consumerGroups(list));
         }
@@ -454,12 +458,12 @@ public final class UnhealthyCluster implements AutoCloseable {
         return healthyGroup(name)
                 .setLag(lag)
                 .setOldestUnreadMillis(
-                        NOW_MILLIS - 1 - (long) (1000 * limits.applyAsDouble("ArgosyConsumerGroupLags")));
+                        NOW_MILLIS - 1 - (long) (1000 * alertThresholds.applyAsDouble("ArgosyConsumerGroupLags")));
     }
 
     @Override
     public void close() throws IOException {
         servers.forEach(Server::shutdownNow);
-        closed.close();
+        nonListeningSocket.close();
     }
 }

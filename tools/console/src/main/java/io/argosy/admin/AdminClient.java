@@ -85,7 +85,7 @@ public final class AdminClient implements AutoCloseable {
         }
         try {
             ClusterSecret secret = ClusterSecret.load(file.get());
-            var transport = new ClusterSecretTransport(secret, config.peerFiles(), timeout);
+            var transport = new ClusterSecretTransport(secret, config.peerTlsFiles(), timeout);
             return new AdminClient(config, timeout, transport, Optional.of(secret), System::nanoTime);
         } catch (IOException e) {
             throw CommandFailure.usage("cannot read the cluster secret in " + file.get() + ": " + FileErrorText.of(e));
@@ -127,9 +127,10 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Returns the only broker group in the list. If there are several, fails and asks for {@code --broker-group}. */
-    public static Group requireSingle(List<Group> groups) {
-        CommandFailure.usageIf(
-                groups.size() > 1, "there are several broker groups, choose one with --broker-group: " + names(groups));
+    public static Group requireSingleGroup(List<Group> groups) {
+        CommandFailure.throwUsageErrorIf(
+                groups.size() > 1,
+                "there are several broker groups, choose one with --broker-group: " + formatGroupNames(groups));
         return groups.get(0);
     }
 
@@ -138,7 +139,7 @@ public final class AdminClient implements AutoCloseable {
                 .filter(group -> group.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.rejected(
-                        "there is no broker group '" + name + "'; the broker groups are: " + names(groups)));
+                        "there is no broker group '" + name + "'; the broker groups are: " + formatGroupNames(groups)));
     }
 
     /** Returns all broker groups. Fails if there are none, so that an outage does not look like an empty cluster. */
@@ -177,7 +178,7 @@ public final class AdminClient implements AutoCloseable {
                 group -> up.contains(group) ? request.apply(group) : time.runSingleAttempt(() -> request.apply(group)));
     }
 
-    private static String names(List<Group> groups) {
+    private static String formatGroupNames(List<Group> groups) {
         return String.join(", ", BrokerGroupChooser.names(groups));
     }
 
@@ -225,11 +226,11 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Returns each replica's own status, or the error that prevented its response. */
-    public List<ReplicaResult<DescribeReplicaResponse>> describeEach(Group group) {
-        return requestEach(group.replicas(), AdminClient::describeReplica);
+    public List<ReplicaResult<DescribeReplicaResponse>> describeEachReplica(Group group) {
+        return requestEachReplica(group.replicas(), AdminClient::describeReplica);
     }
 
-    public DescribeReplicaResponse describeAt(String address) {
+    public DescribeReplicaResponse describeReplicaAt(String address) {
         return requestAt(address, AdminClient::describeReplica);
     }
 
@@ -339,7 +340,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Sends the request to the replicas in parallel, and returns their results in the same order. */
-    public <T extends Message> List<ReplicaResult<T>> requestEach(
+    public <T extends Message> List<ReplicaResult<T>> requestEachReplica(
             List<Replica> replicas, Function<AdminBlockingStub, T> call) {
         return ParallelRequests.start(replicas, replica -> requestReplica(replica, call)).stream()
                 .map(Supplier::get)
@@ -456,8 +457,8 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Returns the descriptions of the replicas that respond. */
-    public List<DescribeReplicaResponse> describeAll(Group group) {
-        return describeEach(group).stream()
+    public List<DescribeReplicaResponse> describeRespondingReplicas(Group group) {
+        return describeEachReplica(group).stream()
                 .flatMap(said -> said.response().stream())
                 .toList();
     }

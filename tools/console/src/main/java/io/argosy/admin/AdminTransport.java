@@ -28,7 +28,7 @@ interface AdminTransport {
     boolean isRejectionFinal();
 
     /** Returns a short description of a gRPC error. */
-    static String reason(Status status) {
+    static String failureReason(Status status) {
         for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
             if (cause instanceof UnknownHostException) {
                 return "the host name cannot be resolved";

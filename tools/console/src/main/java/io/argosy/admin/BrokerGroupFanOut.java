@@ -27,7 +27,7 @@ public final class BrokerGroupFanOut {
     private final Consumer<String> notePrinter;
     private final List<String> selectedGroups;
 
-    private boolean partial;
+    private boolean hasPartialResult;
     /** The broker groups that could not be reached. They make the command's result partial. */
     private final Set<String> skippedGroups = new TreeSet<>();
     /** The broker groups that were unreachable or had no leader. They make {@code requireAllAvailable} fail. */
@@ -76,12 +76,13 @@ public final class BrokerGroupFanOut {
     }
 
     /** Returns the names of the broker groups, such as "g1,g2". */
-    public static String names(List<? extends GroupResult<?>> results) {
+    public static String formatGroupNames(List<? extends GroupResult<?>> results) {
         return results.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
     }
 
     /** Like {@link #query}, but warns about each broker group without a leader, whose response may be stale. */
-    public <T> List<GroupResult<T>> request(AdminClient admin, List<Group> groups, Function<Group, T> request) {
+    public <T> List<GroupResult<T>> queryWithLeaderCheck(
+            AdminClient admin, List<Group> groups, Function<Group, T> request) {
         List<GroupResult<LeaderCheckedResult<T>>> results = query(
                 admin, groups, group -> new LeaderCheckedResult<>(request.apply(group), isLeaderless(admin, group)));
         for (GroupResult<LeaderCheckedResult<T>> part : results) {
@@ -112,14 +113,14 @@ public final class BrokerGroupFanOut {
      * Applies a change to the broker groups in parallel. Unlike in {@link #query}, a rejection by one broker group
      * causes only a warning, provided that another one applied the change.
      */
-    public <T> List<GroupResult<T>> change(AdminClient admin, List<Group> groups, Function<Group, T> change) {
+    public <T> List<GroupResult<T>> applyChange(AdminClient admin, List<Group> groups, Function<Group, T> change) {
         return collectResults(admin, groups, change, true);
     }
 
-    /** Sends the same change to each broker group. Failures are handled as in {@link #change}. */
-    public <R extends Message> List<GroupResult<R>> send(
+    /** Sends the same change to each broker group. Failures are handled as in {@link #applyChange}. */
+    public <R extends Message> List<GroupResult<R>> sendChange(
             AdminClient admin, List<Group> groups, Function<AdminBlockingStub, R> call) {
-        return change(admin, groups, group -> admin.request(group, call));
+        return applyChange(admin, groups, group -> admin.request(group, call));
     }
 
     private <T> List<GroupResult<T>> collectResults(
@@ -163,7 +164,7 @@ public final class BrokerGroupFanOut {
 
     /** Warns that a part of the operation was skipped, and marks the result as partial. */
     public void reportSkipped(String subject, CommandFailure reason) {
-        partial = true;
+        hasPartialResult = true;
         warn(subject, reason);
     }
 
@@ -174,7 +175,7 @@ public final class BrokerGroupFanOut {
 
     /** Makes the command exit with code 5. Prints nothing, so the caller must tell the user the reason. */
     public void markPartial() {
-        partial = true;
+        hasPartialResult = true;
     }
 
     private void warn(String subject, CommandFailure reason) {
@@ -219,7 +220,7 @@ public final class BrokerGroupFanOut {
      * @param changedMillis the change's timestamp from a broker group's response; 0 if the settings will not be copied,
      *     in which case this method does nothing
      */
-    public void deferUnreachable(long changedMillis) {
+    public void letUnreachableGroupsSyncLater(long changedMillis) {
         if (changedMillis != 0) {
             skippedGroups.forEach(name -> notePrinter.accept(
                     "note: broker group " + name + " will apply these settings when it is available again"));
@@ -228,8 +229,9 @@ public final class BrokerGroupFanOut {
     }
 
     /** Sends the request to all selected broker groups, and reports any notes in the responses. */
-    public <A extends Message> List<GroupResult<A>> request(AdminClient admin, Function<AdminBlockingStub, A> call) {
-        List<GroupResult<A>> results = request(admin, groups(admin), group -> admin.request(group, call));
+    public <A extends Message> List<GroupResult<A>> queryWithLeaderCheck(
+            AdminClient admin, Function<AdminBlockingStub, A> call) {
+        List<GroupResult<A>> results = queryWithLeaderCheck(admin, groups(admin), group -> admin.request(group, call));
         for (GroupResult<A> part : results) {
             String note = AdminCalls.statusOf(part.response).getMessage();
             if (!note.isEmpty()) {
@@ -243,12 +245,12 @@ public final class BrokerGroupFanOut {
      * Queries all selected broker groups, and converts each item into a row with its broker group's name. The returned
      * list is mutable.
      */
-    public <T, R> List<R> list(AdminClient admin, Function<Group, List<T>> request, BiFunction<T, String, R> row) {
-        return rows(request(admin, groups(admin), request), items -> items, row);
+    public <T, R> List<R> queryRows(AdminClient admin, Function<Group, List<T>> request, BiFunction<T, String, R> row) {
+        return toRows(queryWithLeaderCheck(admin, groups(admin), request), items -> items, row);
     }
 
     /** Converts the items in the responses into a mutable list of rows, each with its broker group's name. */
-    public static <A, T, R> List<R> rows(
+    public static <A, T, R> List<R> toRows(
             List<GroupResult<A>> results, Function<A, List<T>> items, BiFunction<T, String, R> row) {
         return results.stream()
                 .flatMap(part -> items.apply(part.response).stream().map(item -> row.apply(item, part.group.name())))
@@ -268,7 +270,7 @@ public final class BrokerGroupFanOut {
 
     /** Returns the command's exit code: 5 if the result is partial, and otherwise 0. */
     public int exitCode() {
-        return partial || !skippedGroups.isEmpty() ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+        return hasPartialResult || !skippedGroups.isEmpty() ? CliExitCodes.PARTIAL : CliExitCodes.OK;
     }
 
     /** Returns whether the caller named specific broker groups instead of using all of them. */
@@ -281,11 +283,11 @@ public final class BrokerGroupFanOut {
      * message. The handle contains the broker group's name. If no selected broker group has that name, returns any
      * available one, so that it rejects the handle with a proper error.
      */
-    public Group issuerOf(AdminClient admin, String handle) {
+    public Group issuingBrokerGroupOf(AdminClient admin, String handle) {
         List<Group> groups = groups(admin);
         return groups.stream()
-                .filter(group ->
-                        HandleBrokerGroupParser.groupOfPendingHandle(handle).equals(Optional.of(group.name())))
+                .filter(group -> HandleBrokerGroupParser.groupOfPendingMessageHandle(handle)
+                        .equals(Optional.of(group.name())))
                 .findFirst()
                 .orElseGet(() -> BrokerGroupChooser.availableGroups(groups).get(0));
     }

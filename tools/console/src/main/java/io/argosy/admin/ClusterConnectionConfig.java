@@ -95,13 +95,13 @@ public record ClusterConnectionConfig(
      *     responds slowly
      */
     public RetryingClusterClient client(Duration timeout) {
-        CommandFailure.usageIf(tls.problem);
+        CommandFailure.throwUsageErrorIf(tls.problem);
         try {
             ArgosyClient.Builder builder = ArgosyClient.builder()
                     .endpoints(endpoints)
                     .namespace(namespace)
                     .tls(tls.enabled)
-                    .requestTimeout(attempt());
+                    .requestTimeout(attemptTimeout());
             user.get().ifPresent(credential -> builder.accessKey(credential.user(), credential.secret()));
             if (tls.insecure) {
                 builder.tlsInsecure();
@@ -118,13 +118,13 @@ public record ClusterConnectionConfig(
     }
 
     /** Returns the client certificate, key and CA for mutual TLS with an admin port, if all three are configured. */
-    public Optional<PeerFiles> peerFiles() {
+    public Optional<PeerFiles> peerTlsFiles() {
         return tls.certificate.flatMap(own -> tls.caFile.map(caFile -> new PeerFiles(own, caFile)));
     }
 
     /** Returns the settings for admin requests as a user, which go to the client ports instead of the admin ports. */
     ClientSettings clientSettings() {
-        CommandFailure.usageIf(tls.problem);
+        CommandFailure.throwUsageErrorIf(tls.problem);
         return new ClientSettings(
                 HostPort.parseList(endpoints),
                 "",
@@ -133,11 +133,11 @@ public record ClusterConnectionConfig(
                 tls.caFile,
                 tls.insecure,
                 tls.certificate,
-                attempt(),
+                attemptTimeout(),
                 InstantSource.system());
     }
 
-    private Duration attempt() {
+    private Duration attemptTimeout() {
         return timeout.compareTo(ATTEMPT_TIMEOUT_MAX) < 0 ? timeout : ATTEMPT_TIMEOUT_MAX;
     }
 }

@@ -29,7 +29,7 @@ public final class ClusterSecretTransport implements AdminTransport {
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     /** A prover with a self-signed certificate, and the arguments that it was created with. */
-    private record SelfSigned(ClusterSecret secret, Duration timeout, PeerProver prover) {
+    private record SelfSignedAuthenticator(ClusterSecret secret, Duration timeout, PeerProver prover) {
 
         boolean matches(ClusterSecret otherSecret, Duration otherTimeout) {
             return timeout.equals(otherTimeout) && Arrays.deepEquals(fingerprints(secret), fingerprints(otherSecret));
@@ -41,7 +41,7 @@ public final class ClusterSecretTransport implements AdminTransport {
     }
 
     /** Reused because the console creates a transport for each query, and a new key pair costs more than most queries. */
-    private static volatile @Nullable SelfSigned cachedProver;
+    private static volatile @Nullable SelfSignedAuthenticator cachedAuthenticator;
 
     private final PeerProver prover;
     private final Duration timeout;
@@ -52,20 +52,21 @@ public final class ClusterSecretTransport implements AdminTransport {
      * @param files the client certificate and CA, for servers that require a certificate
      */
     public ClusterSecretTransport(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
-        this.prover = files.isEmpty() ? selfSignedProver(secret, timeout) : newProver(secret, files, timeout);
+        this.prover =
+                files.isEmpty() ? selfSignedAuthenticator(secret, timeout) : newAuthenticator(secret, files, timeout);
         this.timeout = timeout;
     }
 
-    private static PeerProver selfSignedProver(ClusterSecret secret, Duration timeout) {
-        SelfSigned known = cachedProver;
+    private static PeerProver selfSignedAuthenticator(ClusterSecret secret, Duration timeout) {
+        SelfSignedAuthenticator known = cachedAuthenticator;
         if (known == null || !known.matches(secret, timeout)) {
-            known = new SelfSigned(secret, timeout, newProver(secret, Optional.empty(), timeout));
-            cachedProver = known;
+            known = new SelfSignedAuthenticator(secret, timeout, newAuthenticator(secret, Optional.empty(), timeout));
+            cachedAuthenticator = known;
         }
         return known.prover();
     }
 
-    private static PeerProver newProver(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
+    private static PeerProver newAuthenticator(ClusterSecret secret, Optional<PeerFiles> files, Duration timeout) {
         SecureRandom random = new SecureRandom();
         try {
             return new PeerProver(
@@ -90,7 +91,7 @@ public final class ClusterSecretTransport implements AdminTransport {
     public ManagedChannel connect(String address, Duration time) {
         InetSocketAddress target;
         try {
-            target = HostPortFormat.unresolved(address);
+            target = HostPortFormat.parseUnresolved(address);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("the admin address '" + address + "' is not valid; use HOST:PORT");
         }
@@ -128,7 +129,8 @@ public final class ClusterSecretTransport implements AdminTransport {
     }
 
     private static CommandFailure toFailure(String address, Status status) {
-        Optional<String> certificate = PeerCertificateError.problem(AdminTransport.reason(status));
+        Optional<String> certificate =
+                PeerCertificateError.describeCertificateProblem(AdminTransport.failureReason(status));
         if (certificate.isPresent()) {
             return CommandFailure.unreachable("the certificate of " + address + " is not trusted: " + certificate.get()
                     + ". The certificate must be valid for this address and signed by the CA in --tls-ca");
@@ -147,11 +149,11 @@ public final class ClusterSecretTransport implements AdminTransport {
                 CommandFailure.noResponse("the admin port " + address
                         + " did not respond in time; check that the broker is running, or use a longer --timeout");
             case RESOURCE_EXHAUSTED ->
-                CommandFailure.noResponse(
-                        "the admin port " + address + " cannot serve the request: " + AdminTransport.reason(status));
+                CommandFailure.noResponse("the admin port " + address + " cannot serve the request: "
+                        + AdminTransport.failureReason(status));
             default ->
                 CommandFailure.noResponse("the admin port " + address + " cannot be reached ("
-                        + AdminTransport.reason(status) + "); check that the broker is running");
+                        + AdminTransport.failureReason(status) + "); check that the broker is running");
         };
     }
 

@@ -42,19 +42,19 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(CliExitCodes.USAGE, message);
     }
 
-    public static void usageIf(boolean condition, String message) {
+    public static void throwUsageErrorIf(boolean condition, String message) {
         if (condition) {
             throw usage(message);
         }
     }
 
-    public static void usageIf(Optional<String> problem) {
+    public static void throwUsageErrorIf(Optional<String> problem) {
         if (problem.isPresent()) {
             throw usage(problem.get());
         }
     }
 
-    public static void rejectIf(Optional<String> problem) {
+    public static void rejectIfPresent(Optional<String> problem) {
         if (problem.isPresent()) {
             throw rejected(problem.get());
         }
@@ -69,7 +69,7 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(CliExitCodes.REJECTED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }
 
-    public static void rejectIf(boolean condition, String message) {
+    public static void rejectIfPresent(boolean condition, String message) {
         if (condition) {
             throw rejected(message);
         }

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public final class ConnectionFailureProbe {
 
-    private static final int CONNECT_MILLIS = 1000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
     /**
      * The hint added to an error when the name server responds but the brokers do not. The likely cause is a missing
@@ -28,7 +28,7 @@ public final class ConnectionFailureProbe {
     private ConnectionFailureProbe() {}
 
     /** Returns why none of the endpoints is reachable, or empty if one accepts a connection. */
-    public static Optional<String> problem(String endpoints) {
+    public static Optional<String> unreachableReason(String endpoints) {
         List<String> problems = new ArrayList<>();
         for (HostPort port : HostPort.parseList(endpoints)) {
             InetSocketAddress address = new InetSocketAddress(port.host(), port.port());
@@ -37,10 +37,10 @@ public final class ConnectionFailureProbe {
                 continue;
             }
             try (Socket socket = new Socket()) {
-                socket.connect(address, CONNECT_MILLIS);
+                socket.connect(address, CONNECT_TIMEOUT_MILLIS);
                 return Optional.empty();
             } catch (IOException e) {
-                problems.add("cannot connect to " + port + " (" + reason(e, address) + ")");
+                problems.add("cannot connect to " + port + " (" + failureReason(e, address) + ")");
             }
         }
         return Optional.of(String.join(", ", problems));
@@ -55,7 +55,7 @@ public final class ConnectionFailureProbe {
      */
     public static String explain(ClusterConnectionConfig config, String seen, String hint) {
         String told = config.profile().map(name -> "profile '" + name + "'").orElse("--endpoints");
-        return problem(config.endpoints())
+        return unreachableReason(config.endpoints())
                 .map(problem -> problem + "; check " + told
                         + ", and check that the server is running. A broker does not accept clients while its broker"
                         + " group has no leader")
@@ -63,7 +63,7 @@ public final class ConnectionFailureProbe {
     }
 
     /** Returns the reason for a connection failure in English. The operating system's text may be localized. */
-    private static String reason(IOException failure, InetSocketAddress address) {
+    private static String failureReason(IOException failure, InetSocketAddress address) {
         String text = String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT);
         if (!(failure instanceof ConnectException) || text.contains("refused") || text.contains("unreachable")) {
             return text;

@@ -18,7 +18,7 @@ public final class MissingTopicErrors {
 
     /** Returns a helpful error for a missing topic or namespace, and any other failure unchanged. */
     public static RuntimeException explain(ArgosyException failure, String topic, ClusterConnectionConfig config) {
-        String name = fullName(failure, topic, config);
+        String name = qualifiedTopicName(failure, topic, config);
         if (!name.equals(Namespaces.join(config.namespace(), topic))
                 && failure.getMessage().contains("topic:" + topic)) {
             return CommandFailure.rejected(
@@ -28,7 +28,7 @@ public final class MissingTopicErrors {
         if (failure.code() != TOPIC_NOT_FOUND) {
             return failure;
         }
-        requireGroups(config);
+        requireBrokerGroups(config);
         return CommandFailure.notFound("there is no topic " + name
                 + "; list the topics with 'argosy topic list', or create it with 'argosy topic create "
                 + ShellQuoting.quoteLastArgument(name) + "'");
@@ -38,19 +38,19 @@ public final class MissingTopicErrors {
      * Returns the topic's name as the server's error gives it. Only the server knows whether the client's namespace is
      * isolated, and therefore part of the name.
      */
-    public static String fullName(ArgosyException failure, String topic, ClusterConnectionConfig config) {
+    public static String qualifiedTopicName(ArgosyException failure, String topic, ClusterConnectionConfig config) {
         String qualified = Namespaces.join(config.namespace(), topic);
         return failure.getMessage().contains(qualified) ? qualified : topic;
     }
 
     /** Fails if no broker group is registered, because every topic appears to be missing then. */
-    public static void requireGroups(ClusterConnectionConfig config) {
-        if (!hasGroups(config)) {
+    public static void requireBrokerGroups(ClusterConnectionConfig config) {
+        if (!hasBrokerGroups(config)) {
             throw CommandFailure.unreachable(noGroupMessage(config.endpoints()));
         }
     }
 
-    private static boolean hasGroups(ClusterConnectionConfig config) {
+    private static boolean hasBrokerGroups(ClusterConnectionConfig config) {
         try (RetryingClusterClient client = config.client()) {
             return !client.describe().groups().isEmpty();
         } catch (ArgosyException | CommandFailure e) {

@@ -20,7 +20,7 @@ final class RequestTimeBudget {
     private static final Duration STEP_TIMEOUT_MIN = Duration.ofSeconds(1);
 
     /** A replica that has timed out before gets at most the request timeout divided by this number to connect. */
-    private static final int UNRESPONSIVE_DIVISOR = 5;
+    private static final int UNRESPONSIVE_TIMEOUT_DIVISOR = 5;
 
     private final Duration timeout;
     private final LongSupplier nanoClock;
@@ -72,7 +72,8 @@ final class RequestTimeBudget {
      */
     Duration connectTimeout(String address, boolean othersFollow) {
         Duration share = othersFollow ? remaining().dividedBy(2) : remaining();
-        return stepTimeout(wasUnresponsive(address) ? min(share, timeout.dividedBy(UNRESPONSIVE_DIVISOR)) : share);
+        return stepTimeout(
+                wasUnresponsive(address) ? min(share, timeout.dividedBy(UNRESPONSIVE_TIMEOUT_DIVISOR)) : share);
     }
 
     /** Allows a connected replica all the remaining time, because requests such as message searches are slow. */

@@ -120,9 +120,10 @@ public final class RetryingClusterClient implements AutoCloseable {
                             .map(ClusterDescription.Replica::clientAddress)
                             .collect(Collectors.joining(",")))
                     .allMatch(addresses ->
-                            ConnectionFailureProbe.problem(addresses).isEmpty());
+                            ConnectionFailureProbe.unreachableReason(addresses).isEmpty());
         } catch (ArgosyException e) {
-            return ConnectionFailureProbe.problem(config.endpoints()).isEmpty(); // The cluster may only be slow.
+            return ConnectionFailureProbe.unreachableReason(config.endpoints())
+                    .isEmpty(); // The cluster may only be slow.
         }
     }
 

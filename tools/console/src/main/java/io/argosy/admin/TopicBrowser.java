@@ -85,7 +85,7 @@ public final class TopicBrowser implements AutoCloseable {
         autoAssigner.ifPresent(assigner -> assigner.add(queues));
         try {
             for (QueueRef queueRef : queues) {
-                startQueue(queueRef, start);
+                startReadingQueue(queueRef, start);
             }
         } catch (ArgosyException e) {
             consumer.close();
@@ -104,7 +104,7 @@ public final class TopicBrowser implements AutoCloseable {
         return tags.contains("*") ? Set.of() : tags;
     }
 
-    private void startQueue(QueueRef queue, StartPosition start) {
+    private void startReadingQueue(QueueRef queue, StartPosition start) {
         long from = client.request(asked -> start.offsetIn(consumer, queue));
         long end = client.request(asked -> consumer.endOffset(queue));
         if (from < end) {
@@ -169,7 +169,7 @@ public final class TopicBrowser implements AutoCloseable {
     }
 
     /** Returns whether all messages that existed at the start have been read. */
-    public boolean isFinished() {
+    public boolean hasReadPreexistingMessages() {
         return unfinishedQueues.isEmpty();
     }
 

@@ -82,16 +82,17 @@ final class UserAuthTransport implements AdminTransport {
             throw CommandFailure.noResponse("host name '" + host
                     + "' cannot be resolved; check its spelling and the DNS configuration of this machine");
         }
-        CommandFailure.rejectIf(
-                !isLoopback, "a user's secret can be sent to " + address + " only over TLS: " + TlsUse.CLI_ADVICE);
+        CommandFailure.rejectIfPresent(
+                !isLoopback,
+                "a user's secret can be sent to " + address + " only over TLS: " + TlsUse.TLS_REQUIRED_CLI_HINT);
     }
 
     @Override
     public CommandFailure toCommandFailure(String address, Status status) {
         return switch (status.getCode()) {
             case UNAUTHENTICATED ->
-                CommandFailure.rejected(AdminTransport.reason(status) + " (reported by broker " + address + ")");
-            case PERMISSION_DENIED -> CommandFailure.rejected(AdminTransport.reason(status));
+                CommandFailure.rejected(AdminTransport.failureReason(status) + " (reported by broker " + address + ")");
+            case PERMISSION_DENIED -> CommandFailure.rejected(AdminTransport.failureReason(status));
             case UNIMPLEMENTED ->
                 CommandFailure.rejected("broker " + address
                                 + " runs an older version that accepts admin requests only with the cluster secret: pass --secret-file"
@@ -102,10 +103,11 @@ final class UserAuthTransport implements AdminTransport {
                         + " did not respond in time; check that it is running, or use a longer --timeout");
             case RESOURCE_EXHAUSTED ->
                 CommandFailure.noResponse(
-                        "broker " + address + " cannot serve the request: " + AdminTransport.reason(status));
+                        "broker " + address + " cannot serve the request: " + AdminTransport.failureReason(status));
             default ->
-                CommandFailure.noResponse("broker " + address + " cannot be reached (" + AdminTransport.reason(status)
-                        + "); check that the broker is running. If it requires TLS, add --tls-ca FILE or --tls");
+                CommandFailure.noResponse(
+                        "broker " + address + " cannot be reached (" + AdminTransport.failureReason(status)
+                                + "); check that the broker is running. If it requires TLS, add --tls-ca FILE or --tls");
         };
     }
 

@@ -26,12 +26,12 @@ import java.util.function.Supplier;
  */
 final class BackgroundChangeRunner implements AutoCloseable {
 
-    private static final int RUNNING_MAX = 16;
+    private static final int RUNNING_CHANGES_MAX = 16;
 
     private final Duration timeout;
 
     /** The user of each running command. Its size limits the threads. Access is synchronized on the list. */
-    private final List<String> runningUsers = new ArrayList<>();
+    private final List<String> usersWithRunningChanges = new ArrayList<>();
 
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
             0,
@@ -53,15 +53,15 @@ final class BackgroundChangeRunner implements AutoCloseable {
      * @param user the user's name; empty if the console has no logins, in which case no per-user limit applies
      */
     Optional<ChangeOutput> run(String user, Supplier<ChangeOutput> change) {
-        synchronized (runningUsers) {
-            int own = Collections.frequency(runningUsers, user);
-            int free = RUNNING_MAX - runningUsers.size();
+        synchronized (usersWithRunningChanges) {
+            int own = Collections.frequency(usersWithRunningChanges, user);
+            int free = RUNNING_CHANGES_MAX - usersWithRunningChanges.size();
             if (free == 0 || (!user.isEmpty() && own >= free)) {
-                String count = free == 0 ? Integer.toString(RUNNING_MAX) : own + " of your";
+                String count = free == 0 ? Integer.toString(RUNNING_CHANGES_MAX) : own + " of your";
                 return Optional.of(
                         new ChangeOutput(1, "", count + " commands are still running; retry when one has finished"));
             }
-            runningUsers.add(user);
+            usersWithRunningChanges.add(user);
         }
         try {
             return Optional.of(CompletableFuture.supplyAsync(() -> runInSlot(user, change), threads)
@@ -82,8 +82,8 @@ final class BackgroundChangeRunner implements AutoCloseable {
         try {
             return change.get();
         } finally {
-            synchronized (runningUsers) {
-                runningUsers.remove(user);
+            synchronized (usersWithRunningChanges) {
+                usersWithRunningChanges.remove(user);
             }
         }
     }

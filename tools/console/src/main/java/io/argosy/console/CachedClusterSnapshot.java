@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  * The console's latest snapshot of the cluster.
  *
  * @param timeMillis when the snapshot was taken
- * @param cluster the cluster status; empty if no server has responded yet
+ * @param clusterStatus the cluster status; empty if no server has responded yet
  * @param logs the space in the log of each broker group
  * @param deadLetters the counts of all dead-letter queues, including those of deleted consumer groups
  * @param staleReason the warnings about broker groups that did not respond; empty if all responded
@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
  */
 record CachedClusterSnapshot(
         long timeMillis,
-        Optional<Status> cluster,
+        Optional<Status> clusterStatus,
         List<TopicSummary> topics,
         List<LogUsage> logs,
         List<GroupSummary> groups,
@@ -61,17 +61,25 @@ record CachedClusterSnapshot(
     /** Returns the same data, marked as stale because a poll failed. */
     CachedClusterSnapshot withStaleReason(String reason, boolean noBroker) {
         return new CachedClusterSnapshot(
-                timeMillis, cluster, topics, logs, groups, deadLetters, staleReason, Optional.of(reason), noBroker);
+                timeMillis,
+                clusterStatus,
+                topics,
+                logs,
+                groups,
+                deadLetters,
+                staleReason,
+                Optional.of(reason),
+                noBroker);
     }
 
     /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
-    CachedClusterSnapshot withCluster(Status status) {
+    CachedClusterSnapshot withClusterStatus(Status status) {
         return new CachedClusterSnapshot(
                 timeMillis, Optional.of(status), topics, logs, groups, deadLetters, staleReason, problem, clusterDown);
     }
 
     List<HealthIssue> clusterIssues() {
-        return cluster.map(Status::issues).orElse(List.of());
+        return clusterStatus.map(Status::issues).orElse(List.of());
     }
 
     /**
@@ -140,7 +148,7 @@ record CachedClusterSnapshot(
     OptionalLong pendingDeadLetters() {
         return staleReason.isEmpty()
                         && deadLetters.stream()
-                                .allMatch(totals -> totals.pending().isPresent())
+                                .allMatch(totals -> totals.pendingRedriveCount().isPresent())
                 ? OptionalLong.of(deadLetters.stream()
                         .mapToLong(DeadLetterTotals::pendingOrZero)
                         .sum())
@@ -166,14 +174,14 @@ record CachedClusterSnapshot(
      *
      * @param rows the listing of the topic in each of its broker groups
      * @param messages the number of stored messages; empty if a broker group did not report it
-     * @param rate the incoming messages per second; empty until measured
+     * @param writeRate the incoming messages per second; empty until measured
      */
     record TopicSummary(
             String name,
             List<ListTopics.Row> rows,
             int queues,
             OptionalLong messages,
-            OptionalDouble rate,
+            OptionalDouble writeRate,
             MetricHistory history) {
 
         /** Returns the listing of the topic in its first broker group. */
@@ -231,7 +239,7 @@ record CachedClusterSnapshot(
             List<TopicRates> its = topicRates.stream()
                     .filter(speed -> toldApart && speed.topic().equals(topic))
                     .toList();
-            AggregatedGroupStats stats = AggregatedGroupStats.inTopic(rows, topic);
+            AggregatedGroupStats stats = AggregatedGroupStats.forTopic(rows, topic);
             return new GroupSummary(
                     GroupMeasurements.of(name(), stats).withRates(its),
                     complete,
@@ -249,7 +257,7 @@ record CachedClusterSnapshot(
      * @param json the status document for the cluster page
      */
     record Status(List<ClusterDescription.Group> groups, List<HealthIssue> issues, JsonNode json) {
-        static final Status HIDDEN = new Status(List.of(), List.of(), JsonDocuments.object());
+        static final Status HIDDEN = new Status(List.of(), List.of(), JsonDocuments.newObject());
 
         static Status of(DescribeCluster.Result status) {
             return new Status(status.cluster().groups(), status.health().issues(), status.document());

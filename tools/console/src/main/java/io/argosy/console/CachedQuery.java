@@ -13,7 +13,7 @@ final class CachedQuery<R extends QueryResult> {
 
     private static final long TTL_NANOS = Duration.ofSeconds(4).toNanos();
 
-    private final ClusterQueryRunner reader;
+    private final ClusterQueryRunner queryRunner;
     private final ClusterQuery<R> query;
     private final LongSupplier nanoClock;
 
@@ -22,8 +22,8 @@ final class CachedQuery<R extends QueryResult> {
     /** Returns the last result or rethrows the last failure. Null before the first query. */
     private @Nullable Supplier<R> cachedOutcome;
 
-    CachedQuery(ClusterQueryRunner reader, ClusterQuery<R> query, LongSupplier nanoClock) {
-        this.reader = reader;
+    CachedQuery(ClusterQueryRunner queryRunner, ClusterQuery<R> query, LongSupplier nanoClock) {
+        this.queryRunner = queryRunner;
         this.query = query;
         this.nanoClock = nanoClock;
     }
@@ -31,7 +31,7 @@ final class CachedQuery<R extends QueryResult> {
     synchronized R get() {
         if (cachedOutcome == null || nanoClock.getAsLong() - cachedAtNanos > TTL_NANOS) {
             try {
-                R report = reader.report(query);
+                R report = queryRunner.report(query);
                 cachedOutcome = () -> report;
             } catch (CommandFailure e) {
                 cachedOutcome = () -> {

@@ -52,33 +52,42 @@ final class ChangeRequestDecoder {
     /**
      * A CLI command that the web console may run.
      *
-     * @param nameCount the number of positional arguments that the command requires
-     * @param options the accepted options, separated by spaces
+     * @param positionalArgCount the number of positional arguments that the command requires
+     * @param acceptedOptions the accepted options, separated by spaces
      */
     private record Operation(
-            String command, int nameCount, String options, Function<ChangeRequestDecoder, ClusterChange> decode) {}
+            String command,
+            int positionalArgCount,
+            String acceptedOptions,
+            Function<ChangeRequestDecoder, ClusterChange> decode) {}
 
     private static final List<Operation> OPERATIONS = List.of(
-            new Operation("topic create", 1, "--queues --type", ChangeRequestDecoder::createTopic),
-            new Operation("topic alter", 1, "--retention", ChangeRequestDecoder::alterTopic),
-            new Operation("topic undelete", 1, "--id --replace --as", r -> r.undelete(DeletedResource.Kind.TOPIC)),
-            new Operation("group undelete", 1, "--id --replace --as", r -> r.undelete(DeletedResource.Kind.GROUP)),
-            new Operation("produce", 1, "-m -k --message-group", ChangeRequestDecoder::send),
-            new Operation("group pause", 1, "--for --reason", ChangeRequestDecoder::pause),
-            new Operation("group resume", 1, "", ChangeRequestDecoder::resume),
-            new Operation("group seek", 2, "--to-earliest --to-latest --dry-run", ChangeRequestDecoder::reset),
-            new Operation("group skip", 2, "--older-than --dry-run", ChangeRequestDecoder::skip),
-            new Operation("group forget", 2, "--yes", ChangeRequestDecoder::deleteOffsets),
+            new Operation("topic create", 1, "--queues --type", ChangeRequestDecoder::decodeCreateTopic),
+            new Operation("topic alter", 1, "--retention", ChangeRequestDecoder::decodeAlterTopic),
             new Operation(
-                    "dlq redrive", 1, "--only-this-group --where --rate --dry-run", ChangeRequestDecoder::redrive),
-            new Operation("timer recall", 1, "", r -> new RecallDelayedMessage(r.name())),
-            new Operation("txn commit", 1, "", r -> new EndTransaction(r.name(), true)),
-            new Operation("txn rollback", 1, "", r -> new EndTransaction(r.name(), false)),
-            new Operation("raft transfer", 0, "--to", ChangeRequestDecoder::transfer));
+                    "topic undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.TOPIC)),
+            new Operation(
+                    "group undelete", 1, "--id --replace --as", r -> r.decodeUndelete(DeletedResource.Kind.GROUP)),
+            new Operation("produce", 1, "-m -k --message-group", ChangeRequestDecoder::decodeSend),
+            new Operation("group pause", 1, "--for --reason", ChangeRequestDecoder::decodePause),
+            new Operation("group resume", 1, "", ChangeRequestDecoder::decodeResume),
+            new Operation(
+                    "group seek", 2, "--to-earliest --to-latest --dry-run", ChangeRequestDecoder::decodeOffsetReset),
+            new Operation("group skip", 2, "--older-than --dry-run", ChangeRequestDecoder::decodeSkip),
+            new Operation("group forget", 2, "--yes", ChangeRequestDecoder::decodeDeleteOffsets),
+            new Operation(
+                    "dlq redrive",
+                    1,
+                    "--only-this-group --where --rate --dry-run",
+                    ChangeRequestDecoder::decodeRedrive),
+            new Operation("timer recall", 1, "", r -> new RecallDelayedMessage(r.resourceName())),
+            new Operation("txn commit", 1, "", r -> new EndTransaction(r.resourceName(), true)),
+            new Operation("txn rollback", 1, "", r -> new EndTransaction(r.resourceName(), false)),
+            new Operation("raft transfer", 0, "--to", ChangeRequestDecoder::decodeLeadershipTransfer));
 
     private final Operation operation;
     private final Map<String, String> options = new HashMap<>();
-    private final List<String> names = new ArrayList<>();
+    private final List<String> positionalArgs = new ArrayList<>();
 
     /**
      * Parses the arguments of a CLI command, such as {@code topic create orders}.
@@ -97,16 +106,17 @@ final class ChangeRequestDecoder {
             String word = rest.next();
             String[] option = word.split("=", 2);
             if (word.equals("--")) {
-                rest.forEachRemaining(names::add);
+                rest.forEachRemaining(positionalArgs::add);
             } else if (word.startsWith("-")) {
-                CommandFailure.rejectIf(
+                CommandFailure.rejectIfPresent(
                         !option[0].equals(BROKER_GROUP)
-                                && !List.of(operation.options.split(" ")).contains(option[0]),
+                                && !List.of(operation.acceptedOptions.split(" "))
+                                        .contains(option[0]),
                         "the option " + option[0] + " is not allowed in the console; use the CLI instead");
                 boolean valueFollows = option.length == 1 && !FLAGS.contains(word) && rest.hasNext();
                 options.put(option[0], valueFollows ? rest.next() : option.length == 2 ? option[1] : "");
             } else {
-                names.add(word);
+                positionalArgs.add(word);
             }
         }
     }
@@ -116,111 +126,122 @@ final class ChangeRequestDecoder {
      *
      * @throws CommandFailure if a positional argument or an option value is missing or invalid
      */
-    ClusterChange change() {
-        CommandFailure.usageIf(
-                names.size() != operation.nameCount,
-                "'" + operation.command + "' requires " + TextFormatting.count(operation.nameCount, "name"));
+    ClusterChange decodeChange() {
+        CommandFailure.throwUsageErrorIf(
+                positionalArgs.size() != operation.positionalArgCount,
+                "'" + operation.command + "' requires " + TextFormatting.count(operation.positionalArgCount, "name"));
         return operation.decode.apply(this);
     }
 
     List<String> brokerGroups() {
-        return options.containsKey(BROKER_GROUP) ? List.of(text(BROKER_GROUP).split(",")) : List.of();
+        return options.containsKey(BROKER_GROUP)
+                ? List.of(textOption(BROKER_GROUP).split(","))
+                : List.of();
     }
 
-    private ClusterChange createTopic() {
-        CommandFailure.usageIf(!text("--type").matches("|normal|fifo"), "--type must be normal or fifo");
-        TopicType type = text("--type").equals("fifo") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_UNSPECIFIED;
-        return new CreateTopic(name(), number("--queues"), null, null, WhenFull.WHEN_FULL_UNSPECIFIED, 0, type, false);
+    private ClusterChange decodeCreateTopic() {
+        CommandFailure.throwUsageErrorIf(
+                !textOption("--type").matches("|normal|fifo"), "--type must be normal or fifo");
+        TopicType type =
+                textOption("--type").equals("fifo") ? TopicType.TOPIC_TYPE_FIFO : TopicType.TOPIC_TYPE_UNSPECIFIED;
+        return new CreateTopic(
+                resourceName(), intOption("--queues"), null, null, WhenFull.WHEN_FULL_UNSPECIFIED, 0, type, false);
     }
 
-    private ClusterChange alterTopic() {
-        return AlterTopic.of(name(), AlterTopicRequest.newBuilder(), "", duration("--retention"), false);
+    private ClusterChange decodeAlterTopic() {
+        return AlterTopic.of(resourceName(), AlterTopicRequest.newBuilder(), "", durationOption("--retention"), false);
     }
 
-    private ClusterChange undelete(DeletedResource.Kind kind) {
-        return new UndoDeletion(kind, name(), text("--as"), flag("--replace"), number("--id"));
+    private ClusterChange decodeUndelete(DeletedResource.Kind kind) {
+        return new UndoDeletion(kind, resourceName(), textOption("--as"), hasFlag("--replace"), intOption("--id"));
     }
 
-    private ClusterChange send() {
-        CommandFailure.usageIf(!options.containsKey("-m"), "-m is required");
-        Message.Builder message = Message.builder(name(), text("-m").getBytes(UTF_8));
+    private ClusterChange decodeSend() {
+        CommandFailure.throwUsageErrorIf(!options.containsKey("-m"), "-m is required");
+        Message.Builder message =
+                Message.builder(resourceName(), textOption("-m").getBytes(UTF_8));
         Optional.ofNullable(options.get("-k")).ifPresent(message::keys);
         Optional.ofNullable(options.get("--message-group")).ifPresent(message::messageGroup);
         return new SendMessage(message.build(), Compression.NONE);
     }
 
-    private ClusterChange pause() {
-        return configure(ConfigureGroup.pause(duration("--for"), text("--reason")));
+    private ClusterChange decodePause() {
+        return configureGroupChange(ConfigureGroup.pauseRequest(durationOption("--for"), textOption("--reason")));
     }
 
-    private ClusterChange resume() {
-        return configure(ConfigureGroupRequest.newBuilder().setPauseMillis(0));
+    private ClusterChange decodeResume() {
+        return configureGroupChange(ConfigureGroupRequest.newBuilder().setPauseMillis(0));
     }
 
-    private ClusterChange configure(ConfigureGroupRequest.Builder settings) {
-        return new ConfigureGroup(settings.setName(name()).build());
+    private ClusterChange configureGroupChange(ConfigureGroupRequest.Builder settings) {
+        return new ConfigureGroup(settings.setName(resourceName()).build());
     }
 
-    private ClusterChange reset() {
-        CommandFailure.usageIf(
-                flag("--to-earliest") == flag("--to-latest"), "specify either --to-earliest or --to-latest");
-        return seek(SeekGroupRequest.newBuilder().setEarliest(flag("--to-earliest")));
+    private ClusterChange decodeOffsetReset() {
+        CommandFailure.throwUsageErrorIf(
+                hasFlag("--to-earliest") == hasFlag("--to-latest"), "specify either --to-earliest or --to-latest");
+        return seekChange(SeekGroupRequest.newBuilder().setEarliest(hasFlag("--to-earliest")));
     }
 
-    private ClusterChange skip() {
-        return seek(ResetGroupOffsets.skipOlderThan(duration("--older-than")));
+    private ClusterChange decodeSkip() {
+        return seekChange(ResetGroupOffsets.skipOlderThan(durationOption("--older-than")));
     }
 
-    private ClusterChange seek(SeekGroupRequest.Builder target) {
-        return new ResetGroupOffsets(target.setGroup(name())
-                .setTopic(names.get(1))
-                .setDryRun(flag("--dry-run"))
+    private ClusterChange seekChange(SeekGroupRequest.Builder target) {
+        return new ResetGroupOffsets(target.setGroup(resourceName())
+                .setTopic(positionalArgs.get(1))
+                .setDryRun(hasFlag("--dry-run"))
                 .build());
     }
 
-    private ClusterChange deleteOffsets() {
-        CommandFailure.usageIf(!flag("--yes"), "--yes is required");
-        return new DeleteGroupOffsets(name(), names.get(1));
+    private ClusterChange decodeDeleteOffsets() {
+        CommandFailure.throwUsageErrorIf(!hasFlag("--yes"), "--yes is required");
+        return new DeleteGroupOffsets(resourceName(), positionalArgs.get(1));
     }
 
-    private ClusterChange redrive() {
+    private ClusterChange decodeRedrive() {
         return new RedriveDeadLetters(
-                name(), flag("--only-this-group"), "", text("--where"), number("--rate"), flag("--dry-run"));
+                resourceName(),
+                hasFlag("--only-this-group"),
+                "",
+                textOption("--where"),
+                intOption("--rate"),
+                hasFlag("--dry-run"));
     }
 
-    private ClusterChange transfer() {
-        return new TransferLeadership(Objects.requireNonNullElse(number("--to"), 0));
+    private ClusterChange decodeLeadershipTransfer() {
+        return new TransferLeadership(Objects.requireNonNullElse(intOption("--to"), 0));
     }
 
-    private String name() {
-        return names.get(0);
+    private String resourceName() {
+        return positionalArgs.get(0);
     }
 
-    private String text(String option) {
+    private String textOption(String option) {
         return options.getOrDefault(option, "");
     }
 
-    private boolean flag(String option) {
-        CommandFailure.usageIf(!text(option).isEmpty(), option + " takes no value");
+    private boolean hasFlag(String option) {
+        CommandFailure.throwUsageErrorIf(!textOption(option).isEmpty(), option + " takes no value");
         return options.containsKey(option);
     }
 
-    private @Nullable Integer number(String option) {
+    private @Nullable Integer intOption(String option) {
         try {
-            return options.containsKey(option) ? Integer.valueOf(text(option)) : null;
+            return options.containsKey(option) ? Integer.valueOf(textOption(option)) : null;
         } catch (NumberFormatException e) {
             throw invalidValue(option, "an int");
         }
     }
 
-    private Duration duration(String option) {
-        return Durations.parse(text(option))
+    private Duration durationOption(String option) {
+        return Durations.parse(textOption(option))
                 .orElseThrow(() -> invalidValue(option, "a duration such as 500ms, 10s, 2m, 72h or 3d"));
     }
 
     private CommandFailure invalidValue(String option, String expected) {
         return CommandFailure.usage(TextFormatting.format(
                 "Invalid value for option '%s': '%s' is not %s%nTry 'argosy %s --help'.",
-                option, text(option), expected, operation.command));
+                option, textOption(option), expected, operation.command));
     }
 }

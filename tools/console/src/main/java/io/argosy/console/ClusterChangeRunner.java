@@ -32,7 +32,7 @@ public interface ClusterChangeRunner {
             try (AdminClient admin = cluster.admin()) {
                 ChangeResult result = change.apply(admin, fanOut);
                 result.notes().forEach(notes::add);
-                return new ChangeOutput(fanOut.exitCode(), result.text(Integer.MAX_VALUE), notes.toString());
+                return new ChangeOutput(fanOut.exitCode(), result.renderText(Integer.MAX_VALUE), notes.toString());
             } catch (RuntimeException e) {
                 CommandFailure failure = CommandFailure.from(e, cluster);
                 notes.add("argosy: " + failure.getMessage());

@@ -58,10 +58,10 @@ final class ClusterPoller implements AutoCloseable {
     /** Omits the consumer group checks. The poller runs those itself, because its samples also give it rates. */
     static final DescribeCluster STATUS_QUERY = new DescribeCluster(false);
 
-    private final ClusterQueryRunner reader;
+    private final ClusterQueryRunner queryRunner;
     private final InstantSource clock;
     private final Duration pollInterval;
-    private final ScheduledExecutorService thread;
+    private final ScheduledExecutorService scheduler;
     private final Map<String, MetricHistory> histories = new HashMap<>();
     private final Map<String, SlidingRateMeter> rates = new HashMap<>();
 
@@ -86,15 +86,15 @@ final class ClusterPoller implements AutoCloseable {
      */
     private boolean accessModeKnown;
 
-    ClusterPoller(ClusterQueryRunner reader, InstantSource clock, Duration pollInterval) {
-        this.reader = reader;
+    ClusterPoller(ClusterQueryRunner queryRunner, InstantSource clock, Duration pollInterval) {
+        this.queryRunner = queryRunner;
         this.clock = clock;
         this.pollInterval = pollInterval;
-        this.thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("console-watcher"));
+        this.scheduler = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("console-watcher"));
     }
 
     void start() {
-        thread.execute(this::pollAndReschedule);
+        scheduler.execute(this::pollAndReschedule);
     }
 
     CachedClusterSnapshot snapshot() {
@@ -108,12 +108,12 @@ final class ClusterPoller implements AutoCloseable {
 
     /** Schedules an immediate poll, so that a change appears promptly. */
     void pollSoon() {
-        thread.execute(this::poll);
+        scheduler.execute(this::poll);
     }
 
     /** Restarts the consumer group's rate measurement, so that skipped messages do not count as consumed. */
     void onOffsetReset(String group) {
-        thread.execute(() -> rates.forEach((key, rate) -> {
+        scheduler.execute(() -> rates.forEach((key, rate) -> {
             if (key.startsWith("group " + group + " ")) {
                 rate.reset();
             }
@@ -126,10 +126,10 @@ final class ClusterPoller implements AutoCloseable {
             poll();
         } finally {
             long took = System.nanoTime() - began;
-            if (!thread.isShutdown()) {
+            if (!scheduler.isShutdown()) {
                 long next =
                         Math.max(pollInterval.toNanos(), Math.min(POLL_DELAY_MAX.toNanos(), took * POLL_DELAY_FACTOR));
-                var unused = thread.schedule(this::pollAndReschedule, next, TimeUnit.NANOSECONDS);
+                var unused = scheduler.schedule(this::pollAndReschedule, next, TimeUnit.NANOSECONDS);
             }
         }
     }
@@ -137,7 +137,8 @@ final class ClusterPoller implements AutoCloseable {
     /** Updates the access control mode. Keeps the previous mode if the query fails. */
     private void pollAccessMode() {
         try {
-            loginRequired = reader.report(new DescribeCurrentUser()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
+            loginRequired =
+                    queryRunner.report(new DescribeCurrentUser()).caller().getAccess() != AccessMode.ACCESS_MODE_OFF;
             accessModeKnown = true;
         } catch (CommandFailure e) {
             if (!accessModeKnown) {
@@ -153,22 +154,22 @@ final class ClusterPoller implements AutoCloseable {
         boolean hasBroker = false;
         try {
             pollAccessMode();
-            CachedClusterSnapshot.Status cluster = CachedClusterSnapshot.Status.of(reader.report(STATUS_QUERY));
-            old = old.timeMillis() == 0 ? old : old.withCluster(cluster);
+            CachedClusterSnapshot.Status cluster = CachedClusterSnapshot.Status.of(queryRunner.report(STATUS_QUERY));
+            old = old.timeMillis() == 0 ? old : old.withClusterStatus(cluster);
             requireBroker(cluster);
             hasBroker = true;
-            var topics = reader.read(new ListTopics());
-            var groups = reader.read(new ListGroups());
+            var topics = queryRunner.runQuery(new ListTopics());
+            var groups = queryRunner.runQuery(new ListGroups());
             boolean complete = topics.complete() && groups.complete();
             long nowMillis = clock.millis();
             List<DeadLetterTotals> deadLetters =
-                    deadLetters(topics.report().items(), groups.report().items());
+                    countDeadLetters(topics.report().items(), groups.report().items());
             CachedClusterSnapshot next = new CachedClusterSnapshot(
                     nowMillis,
                     Optional.of(cluster),
-                    topics(topics.report().items(), nowMillis, complete),
+                    summarizeTopics(topics.report().items(), nowMillis, complete),
                     LogUsage.of(topics.report().items()),
-                    groups(groups.report().items(), deadLetters, nowMillis, complete),
+                    summarizeGroups(groups.report().items(), deadLetters, nowMillis, complete),
                     deadLetters,
                     complete
                             ? Optional.empty()
@@ -176,7 +177,7 @@ final class ClusterPoller implements AutoCloseable {
                     Optional.empty(),
                     false);
             if (complete) {
-                dropDeleted(next);
+                forgetDeletedResources(next);
             }
             snapshot = next;
         } catch (CommandFailure e) {
@@ -191,14 +192,14 @@ final class ClusterPoller implements AutoCloseable {
     private static void requireBroker(CachedClusterSnapshot.Status cluster) {
         List<String> gone = cluster.issues().stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_BROKER)
-                .map(HealthIssue::line)
+                .map(HealthIssue::formatLine)
                 .toList();
         if (!gone.isEmpty() && gone.size() >= cluster.groups().size()) {
             throw CommandFailure.unreachable(String.join("; ", gone));
         }
     }
 
-    private List<TopicSummary> topics(List<ListTopics.Row> items, long nowMillis, boolean complete) {
+    private List<TopicSummary> summarizeTopics(List<ListTopics.Row> items, long nowMillis, boolean complete) {
         List<TopicSummary> topics = new ArrayList<>();
         AggregatedGroupStats.groupBy(items, row -> row.topic().name()).forEach((name, rows) -> {
             // Measure the topic's write rate per broker group. In a combined counter, a broker group that returns from
@@ -235,23 +236,23 @@ final class ClusterPoller implements AutoCloseable {
         }
         SlidingRateMeter rate = rates.computeIfAbsent(key, first -> new SlidingRateMeter());
         rate.add(nowMillis, row.topic().figures().get().getWritten(), 0);
-        return rate.firstRate();
+        return rate.firstCounterRate();
     }
 
-    private List<GroupSummary> groups(
+    private List<GroupSummary> summarizeGroups(
             List<GroupStatsSample> items, List<DeadLetterTotals> deadLetters, long nowMillis, boolean complete) {
         Map<String, OptionalLong> waiting = new HashMap<>();
-        deadLetters.forEach(totals -> waiting.put(totals.group(), totals.pending()));
+        deadLetters.forEach(totals -> waiting.put(totals.group(), totals.pendingRedriveCount()));
         List<GroupSummary> groups = new ArrayList<>();
         AggregatedGroupStats.byConsumerGroup(items).forEach((name, rows) -> {
             OptionalLong pending = complete ? waiting.getOrDefault(name, OptionalLong.of(0)) : OptionalLong.empty();
-            groups.add(group(name, rows, pending, nowMillis, complete));
+            groups.add(summarizeGroup(name, rows, pending, nowMillis, complete));
         });
         return groups;
     }
 
     /** Counting reads messages, so it is repeated only after a dead-letter queue or its redrive offsets change. */
-    private List<DeadLetterTotals> deadLetters(List<ListTopics.Row> topics, List<GroupStatsSample> groups) {
+    private List<DeadLetterTotals> countDeadLetters(List<ListTopics.Row> topics, List<GroupStatsSample> groups) {
         List<Object> fingerprint = new ArrayList<>();
         topics.stream()
                 .filter(row -> row.topic().name().startsWith(ResourceNames.DEAD_LETTER_PREFIX))
@@ -262,7 +263,7 @@ final class ClusterPoller implements AutoCloseable {
         if (fingerprint.equals(dlqFingerprint)) {
             return deadLetterTotals;
         }
-        var response = reader.read(new CountDeadLetters(""));
+        var response = queryRunner.runQuery(new CountDeadLetters(""));
         List<DeadLetterTotals> counted =
                 CountDeadLetters.totalsByGroup(response.report().items());
         if (response.complete()) {
@@ -272,7 +273,7 @@ final class ClusterPoller implements AutoCloseable {
         return counted;
     }
 
-    private GroupSummary group(
+    private GroupSummary summarizeGroup(
             String name, List<GroupStatsSample> rows, OptionalLong deadLetters, long nowMillis, boolean complete) {
         AggregatedGroupStats stats = AggregatedGroupStats.of(rows);
         boolean moved = false;
@@ -289,7 +290,8 @@ final class ClusterPoller implements AutoCloseable {
             }
             MessageCounts counter = entry.getValue();
             rate.add(nowMillis, counter.consumed(), counter.arrived());
-            topicRates.add(new TopicRates(counter.topic(), rate.firstRate(), rate.secondRate(), rate.seconds()));
+            topicRates.add(new TopicRates(
+                    counter.topic(), rate.firstCounterRate(), rate.secondCounterRate(), rate.measuredSeconds()));
         }
         GroupMeasurements measurements = GroupMeasurements.of(name, stats).withRates(topicRates);
         MetricHistory history = histories.computeIfAbsent("group " + name, first -> new MetricHistory());
@@ -312,12 +314,12 @@ final class ClusterPoller implements AutoCloseable {
         return !before.getTopicsList().equals(now.getTopicsList()) // A new subscription makes the counters jump.
                 || now.getDeletedUnread() < before.getDeletedUnread()
                 || (deserted
-                        && MessageCounts.of(row.total()).consumed()
-                                != MessageCounts.of(last.total()).consumed());
+                        && MessageCounts.of(row.totalLag()).consumed()
+                                != MessageCounts.of(last.totalLag()).consumed());
     }
 
     /** Drops the history and rates of deleted topics and consumer groups. */
-    private void dropDeleted(CachedClusterSnapshot next) {
+    private void forgetDeletedResources(CachedClusterSnapshot next) {
         Set<String> names = new HashSet<>();
         Set<String> rows = new HashSet<>();
         next.topics().forEach(topic -> {
@@ -340,6 +342,6 @@ final class ClusterPoller implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        scheduler.shutdownNow();
     }
 }

@@ -21,21 +21,21 @@ public interface ClusterQueryRunner {
     record Response<R>(R report, boolean complete, String warnings) {}
 
     /** @throws CommandFailure if there is no result */
-    <R extends QueryResult> Response<R> read(ClusterQuery<R> query);
+    <R extends QueryResult> Response<R> runQuery(ClusterQuery<R> query);
 
     default <R extends QueryResult> R report(ClusterQuery<R> query) {
-        return read(query).report();
+        return runQuery(query).report();
     }
 
     /** Runs a query, and returns its result as a JSON document that can be sent to the browser as is. */
-    default JsonNode json(ClusterQuery<?> query) {
+    default JsonNode runQueryAsJson(ClusterQuery<?> query) {
         return report(query).document();
     }
 
     static ClusterQueryRunner of(ClusterConnectionConfig cluster) {
         return new ClusterQueryRunner() {
             @Override
-            public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
+            public <R extends QueryResult> Response<R> runQuery(ClusterQuery<R> query) {
                 StringJoiner warnings = new StringJoiner(System.lineSeparator());
                 BrokerGroupFanOut fanOut = new BrokerGroupFanOut(warnings::add);
                 try {

@@ -70,12 +70,12 @@ final class ConsoleApiHandler {
     record JsonResponse(int status, ObjectNode body) {
 
         static JsonResponse error(int status, String text) {
-            return new JsonResponse(status, JsonDocuments.object().put("error", text));
+            return new JsonResponse(status, JsonDocuments.newObject().put("error", text));
         }
     }
 
     private final ClusterPoller poller;
-    private final ClusterQueryRunner reader;
+    private final ClusterQueryRunner queryRunner;
     private final MessagePageHandler messages;
     private final ClusterChangeRunner changes;
     private final BackgroundChangeRunner changeRunner;
@@ -103,10 +103,10 @@ final class ConsoleApiHandler {
         this.poller = poller;
         this.visibleSnapshot = visibleSnapshot;
         this.user = user;
-        this.reader = backend.reader();
-        this.messages = new MessagePageHandler(reader);
+        this.queryRunner = backend.queryRunner();
+        this.messages = new MessagePageHandler(queryRunner);
         this.changes = backend.changes();
-        this.clients = new CachedQuery<>(reader, new ListClients(""), System::nanoTime);
+        this.clients = new CachedQuery<>(queryRunner, new ListClients(""), System::nanoTime);
         this.clock = clock;
     }
 
@@ -116,7 +116,7 @@ final class ConsoleApiHandler {
         String page = slash < 0 ? path : path.substring(0, slash);
         String name = slash < 0 ? "" : path.substring(slash + 1);
         CachedClusterSnapshot snapshot = visibleSnapshot.get();
-        ObjectNode response = JsonDocuments.object();
+        ObjectNode response = JsonDocuments.newObject();
         if (!user.isEmpty()) {
             response.put("user", user);
         }
@@ -130,11 +130,11 @@ final class ConsoleApiHandler {
         issues.stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_LEADER)
                 .forEach(issue -> leaderless.add(issue.subject()));
-        if (snapshot.cluster().isEmpty()) {
+        if (snapshot.clusterStatus().isEmpty()) {
             return new JsonResponse(snapshot.problem().isEmpty() ? 202 : 200, response);
         }
         ArrayNode brokerGroups = response.putArray("brokerGroups");
-        snapshot.cluster().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
+        snapshot.clusterStatus().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
         if (snapshot.clusterDown() && (UNCACHED_PAGES.contains(page) || !name.isEmpty())) {
             // The cluster is down, so a query would only wait for its timeout.
             return new JsonResponse(
@@ -153,10 +153,11 @@ final class ConsoleApiHandler {
                                 TopicSummary::name,
                                 PagedListJson.topicOrder(query),
                                 topic -> PagedListJson.json(topic, clock.millis()));
-                        PagedListJson.put(response, "rate", snapshot.sumRates(snapshot.topics(), TopicSummary::rate));
-                        response.set("logs", LogUsage.FIELDS.array(snapshot.logs()));
+                        PagedListJson.put(
+                                response, "rate", snapshot.sumRates(snapshot.topics(), TopicSummary::writeRate));
+                        response.set("logs", LogUsage.FIELDS.toJsonArray(snapshot.logs()));
                     } else {
-                        topic(response, snapshot, name);
+                        addTopicDetails(response, snapshot, name);
                     }
                 }
                 case "groups" -> {
@@ -166,14 +167,15 @@ final class ConsoleApiHandler {
                                 response, snapshot.groups(), query, GroupSummary::name, order, PagedListJson::json);
                         PagedListJson.putStateCounts(response, snapshot.groups());
                     } else {
-                        group(response, snapshot, name, query);
+                        addGroupDetails(response, snapshot, name, query);
                     }
                 }
                 case "dead" -> {
                     if (name.isEmpty()) {
                         PagedListJson.put(response, "letters", snapshot.pendingDeadLetters());
                         var pending = snapshot.deadLetters().stream()
-                                .filter(deadLetters -> deadLetters.pending().orElse(deadLetters.total()) > 0)
+                                .filter(deadLetters ->
+                                        deadLetters.pendingRedriveCount().orElse(deadLetters.total()) > 0)
                                 .toList();
                         var order = Comparator.comparingLong(DeadLetterTotals::pendingOrZero)
                                 .reversed()
@@ -192,24 +194,25 @@ final class ConsoleApiHandler {
                     }
                 }
                 case "deleted" -> {
-                    deleted(response, DeletedResource.Kind.TOPIC);
-                    deleted(response, DeletedResource.Kind.GROUP);
+                    addDeletedResources(response, DeletedResource.Kind.TOPIC);
+                    addDeletedResources(response, DeletedResource.Kind.GROUP);
                 }
                 case "timers" -> {
-                    response.set("hours", delayedByHour());
-                    response.set("next", reader.json(new ListDelayedMessages("", "", 20)));
+                    response.set("hours", delayedMessagesByHour());
+                    response.set("next", queryRunner.runQueryAsJson(new ListDelayedMessages("", "", 20)));
                 }
                 case "transactions" -> {
                     response.put("most", TRANSACTIONS_MAX);
-                    response.set("list", reader.json(new ListTransactions(false, TRANSACTIONS_MAX)));
+                    response.set("list", queryRunner.runQueryAsJson(new ListTransactions(false, TRANSACTIONS_MAX)));
                 }
                 case "cluster" -> {
-                    response.set("cluster", snapshot.cluster().orElseThrow().json());
-                    addDrainStatus(response, snapshot.cluster().orElseThrow());
+                    response.set(
+                            "cluster", snapshot.clusterStatus().orElseThrow().json());
+                    addDrainStatus(response, snapshot.clusterStatus().orElseThrow());
                     listIssues(response.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
                 }
                 case "backup" -> {
-                    response.set("list", reader.json(new DescribeBackup()));
+                    response.set("list", queryRunner.runQueryAsJson(new DescribeBackup()));
                     listIssues(response.putArray("issues"), issues, HealthIssueKind.ConsolePage.BACKUP);
                 }
                 case "clients" -> clients(response, query);
@@ -224,8 +227,8 @@ final class ConsoleApiHandler {
     }
 
     /** Adds the most recently deleted topics or consumer groups, and the number of all restorable ones. */
-    private void deleted(ObjectNode response, DeletedResource.Kind kind) {
-        ListResult<DeletedResource> all = reader.report(new ListDeletedResources(kind));
+    private void addDeletedResources(ObjectNode response, DeletedResource.Kind kind) {
+        ListResult<DeletedResource> all = queryRunner.report(new ListDeletedResources(kind));
         ArrayNode shown =
                 response.putObject(kind.command).put("all", all.items().size()).putArray("items");
         all.items().stream().limit(DELETED_SHOWN_MAX).map(all::json).forEach(shown::add);
@@ -235,11 +238,11 @@ final class ConsoleApiHandler {
      * Counts the delayed messages that are due in the next 24 hours. Uses 15-minute intervals, so that the browser can
      * group them into hours of its own time zone. Returns an empty object if the user may not see cluster-wide counts.
      */
-    private JsonNode delayedByHour() {
+    private JsonNode delayedMessagesByHour() {
         return CommandFailure.emptyOnFailure(
                         CommandFailure::isPermanent,
-                        () -> reader.json(new CountDelayedMessages(Duration.ofMinutes(15), 96)))
-                .orElseGet(JsonDocuments::object);
+                        () -> queryRunner.runQueryAsJson(new CountDelayedMessages(Duration.ofMinutes(15), 96)))
+                .orElseGet(JsonDocuments::newObject);
     }
 
     /** Applies the change that the request describes, and returns its exit code and output. */
@@ -249,7 +252,7 @@ final class ConsoleApiHandler {
         if (!path.equals("run") || words.isEmpty()) {
             return JsonResponse.error(404, "unknown API path");
         }
-        if (poller.snapshot().cluster().isEmpty()) {
+        if (poller.snapshot().clusterStatus().isEmpty()) {
             // Reject changes until the console has reached the cluster, because it cannot know yet whether a login is
             // required.
             return JsonResponse.error(503, "the console has not connected to the cluster yet; retry in a moment");
@@ -260,14 +263,14 @@ final class ConsoleApiHandler {
         } catch (CommandFailure e) {
             return JsonResponse.error(403, e.getMessage());
         }
-        Optional<ChangeOutput> ended = changeRunner.run(user, () -> apply(decoded));
+        Optional<ChangeOutput> ended = changeRunner.run(user, () -> applyChange(decoded));
         if (ended.isEmpty()) {
-            return new JsonResponse(202, JsonDocuments.object().put("running", true));
+            return new JsonResponse(202, JsonDocuments.newObject().put("running", true));
         }
         ChangeOutput response = ended.get();
         return new JsonResponse(
                 200,
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("exitCode", response.exitCode())
                         .put("out", response.out().strip())
                         .put("err", response.err().strip().replaceFirst("^argosy: ", "")));
@@ -278,10 +281,10 @@ final class ConsoleApiHandler {
         ObjectNode left = response.putObject("left");
         if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
             for (ListBrokerGroups.Row row :
-                    reader.report(new ListBrokerGroups()).items()) {
+                    queryRunner.report(new ListBrokerGroups()).items()) {
                 row.drainStatus()
-                        .ifPresent(data ->
-                                left.set(row.group().name(), data.fields().array(data.items())));
+                        .ifPresent(data -> left.set(
+                                row.group().name(), data.remainingItemFields().toJsonArray(data.remainingItems())));
             }
         }
     }
@@ -294,10 +297,10 @@ final class ConsoleApiHandler {
     private static void addBadges(ObjectNode marks, List<HealthIssue> issues) {
         for (HealthIssue issue : issues) {
             HealthIssueKind kind = issue.kind();
-            if (kind.level().needsAttention()) {
+            if (kind.severity().needsAttention()) {
                 ObjectNode mark = marks.withObjectProperty(HealthIssueKind.label(kind.page()));
                 mark.put("count", mark.path("count").asInt() + 1)
-                        .put("kind", mark.path("kind").asText(HealthIssueKind.label(kind.level())));
+                        .put("kind", mark.path("kind").asText(HealthIssueKind.label(kind.severity())));
             }
         }
     }
@@ -306,12 +309,12 @@ final class ConsoleApiHandler {
         ArrayNode issues = response.putArray("troubles");
         HealthIssue.limitForDisplay(all).forEach(issue -> issues.add(issue.json()));
         long needed = all.stream()
-                .filter(issue -> issue.kind().level().needsAttention())
+                .filter(issue -> issue.kind().severity().needsAttention())
                 .count();
         response.put("more", all.size() - issues.size()).put("needed", needed);
         PagedListJson.putStateCounts(response, snapshot.groups());
         ObjectNode figures = response.putObject("figures");
-        PagedListJson.put(figures, "in", snapshot.sumRates(snapshot.topics(), TopicSummary::rate));
+        PagedListJson.put(figures, "in", snapshot.sumRates(snapshot.topics(), TopicSummary::writeRate));
         PagedListJson.put(
                 figures,
                 "out",
@@ -320,7 +323,7 @@ final class ConsoleApiHandler {
         figures.put("topics", snapshot.topics().size());
         figures.put("groups", snapshot.groups().size());
         PagedListJson.put(figures, "letters", snapshot.pendingDeadLetters());
-        response.set("cluster", snapshot.cluster().orElseThrow().json());
+        response.set("cluster", snapshot.clusterStatus().orElseThrow().json());
         ArrayNode behind = response.putArray("behind");
         snapshot.groups().stream()
                 .sorted(PagedListJson.groupOrder(Map.of()))
@@ -347,8 +350,8 @@ final class ConsoleApiHandler {
                 .forEach(name -> found.addObject().put("page", "topics").put("name", name));
     }
 
-    private void topic(ObjectNode response, CachedClusterSnapshot snapshot, String name) {
-        response.set("topic", reader.json(new DescribeTopic(name)));
+    private void addTopicDetails(ObjectNode response, CachedClusterSnapshot snapshot, String name) {
+        response.set("topic", queryRunner.runQueryAsJson(new DescribeTopic(name)));
         snapshot.topic(name).ifPresent(topic -> response.set("figures", PagedListJson.json(topic, clock.millis())));
         List<GroupSummary> all = snapshot.groups().stream()
                 .filter(group -> group.topics().contains(name))
@@ -378,18 +381,21 @@ final class ConsoleApiHandler {
         if (counted.equals(query.get("counted"))) {
             return;
         }
-        var reasons = reader.report(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
+        var reasons =
+                queryRunner.report(new CountFailureReasons(group, CountFailureReasons.MESSAGES_PER_QUEUE_DEFAULT));
         response.set("letters", reasons.document());
         if (reasons.storedCount() > 0) {
             var newest = FindMessagesRequest.newBuilder()
                     .setNewestFirst(true)
                     .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group);
-            response.set("newest", reader.json(new FindMessages(newest.build(), "", "", DEAD_LETTERS_SHOWN)));
+            response.set(
+                    "newest", queryRunner.runQueryAsJson(new FindMessages(newest.build(), "", "", DEAD_LETTERS_SHOWN)));
         }
     }
 
-    private void group(ObjectNode response, CachedClusterSnapshot snapshot, String name, Map<String, String> query) {
-        DescribeGroup.Result described = reader.report(new DescribeGroup(name));
+    private void addGroupDetails(
+            ObjectNode response, CachedClusterSnapshot snapshot, String name, Map<String, String> query) {
+        DescribeGroup.Result described = queryRunner.report(new DescribeGroup(name));
         response.set("group", described.document());
         Optional<GroupSummary> seen = snapshot.group(name);
         if (seen.isPresent()) {
@@ -403,7 +409,7 @@ final class ConsoleApiHandler {
                 ConsumerGroupHealthRules.explain(measurements, snapshot.deadLetters(), snapshot.clusterIssues())
                         .forEach(reason -> reasons.add(reason.json()));
             }
-            members(response.putObject("members"), clients);
+            addConsumerRates(response.putObject("members"), clients);
             MetricHistory.ChartRange span = query.getOrDefault("hours", "2").equals("24")
                     ? MetricHistory.ChartRange.DAY
                     : MetricHistory.ChartRange.TWO_HOURS;
@@ -423,12 +429,13 @@ final class ConsoleApiHandler {
         // Ignore any failure to list the consumers, as happens without a leader or with older brokers. The rest of the
         // consumer group's page is still useful.
         return CommandFailure.emptyOnFailure(
-                        any -> true, () -> reader.report(new ListClients(group)).items())
+                        any -> true,
+                        () -> queryRunner.report(new ListClients(group)).items())
                 .orElse(List.of());
     }
 
     /** Adds each connected consumer's messages per second, summed over all broker groups. */
-    private static void members(ObjectNode members, List<ListClients.Row> clients) {
+    private static void addConsumerRates(ObjectNode members, List<ListClients.Row> clients) {
         Map<String, Double> rates = new LinkedHashMap<>();
         for (ListClients.Row row : clients) {
             row.consumedPerSecond()
@@ -459,9 +466,9 @@ final class ConsoleApiHandler {
         return row.client().getClientId() + " " + row.client().getGroup();
     }
 
-    private ChangeOutput apply(ChangeRequestDecoder request) {
+    private ChangeOutput applyChange(ChangeRequestDecoder request) {
         try {
-            ClusterChange change = request.change();
+            ClusterChange change = request.decodeChange();
             ChangeOutput response = changes.run(change, request.brokerGroups());
             if (change instanceof ResetGroupOffsets seek && !seek.request().getDryRun()) {
                 poller.onOffsetReset(seek.request().getGroup());

@@ -79,7 +79,7 @@ final class ConsoleAuthenticator {
         }
         ConsoleBackend backend = users.forUser(user, secret);
         try {
-            var caller = backend.reader().report(new DescribeCurrentUser()).caller();
+            var caller = backend.queryRunner().report(new DescribeCurrentUser()).caller();
             if (!caller.getUser().equals(user)) {
                 // Reject the login, because the cluster identified the caller as a different user than the one who is
                 // logging in. This happens if the entered user name cannot be used to sign requests. The cluster then
@@ -90,11 +90,11 @@ final class ConsoleAuthenticator {
             return JsonResponse.error(e.isPermanent() ? 403 : 503, e.getMessage());
         }
         LoginSessionStore.Session session = sessions.startSession(exchange, userHandlerFactory.apply(user, backend));
-        return new JsonResponse(200, JsonDocuments.object().put("key", session.key()));
+        return new JsonResponse(200, JsonDocuments.newObject().put("key", session.csrfToken()));
     }
 
     JsonResponse logOut(HttpExchange exchange) {
         sessions.of(exchange).ifPresent(session -> sessions.endSession(exchange, session));
-        return new JsonResponse(200, JsonDocuments.object());
+        return new JsonResponse(200, JsonDocuments.newObject());
     }
 }

@@ -31,9 +31,9 @@ final class LoginSessionStore {
      * The session of one user in one browser.
      *
      * @param id the value of the cookie
-     * @param key the value that the pages send in a header
+     * @param csrfToken the value that the pages send in a header
      */
-    record Session(String id, String key, ConsoleApiHandler api, long startMillis) {}
+    record Session(String id, String csrfToken, ConsoleApiHandler api, long startMillis) {}
 
     private record SessionEntry(Session session, long lastUsedMillis) {
         boolean isExpired(long nowMillis) {
@@ -71,7 +71,7 @@ final class LoginSessionStore {
         return cookies(exchange)
                 .flatMap(id -> Stream.ofNullable(
                         sessionsById.computeIfPresent(id, (same, seen) -> seen.isExpired(nowMillis) ? null : seen)))
-                .filter(seen -> constantTimeEquals(seen.session.key, key))
+                .filter(seen -> constantTimeEquals(seen.session.csrfToken, key))
                 .findFirst()
                 .map(seen -> {
                     sessionsById.replace(seen.session.id, new SessionEntry(seen.session, nowMillis));

@@ -19,10 +19,10 @@ final class MessagePageHandler {
 
     private static final int SKIP_MAX = 100_000;
 
-    private final ClusterQueryRunner reader;
+    private final ClusterQueryRunner queryRunner;
 
-    MessagePageHandler(ClusterQueryRunner reader) {
-        this.reader = reader;
+    MessagePageHandler(ClusterQueryRunner queryRunner) {
+        this.queryRunner = queryRunner;
     }
 
     /**
@@ -53,7 +53,8 @@ final class MessagePageHandler {
         String from = withDefaultZone(query.getOrDefault("from", ""));
         String to = withDefaultZone(query.getOrDefault("to", ""));
         // One extra message shows whether there is another page.
-        var found = reader.read(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE_SIZE + 1));
+        var found =
+                queryRunner.runQuery(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE_SIZE + 1));
         List<DisplayMessage> items = found.report().matches().messages();
         int end = Math.min(items.size(), skip + PagedListJson.PAGE_SIZE);
         JsonNode all = found.report().json().path("items");
@@ -87,12 +88,12 @@ final class MessagePageHandler {
      * shown, because they share a timestamp with the previous page's last message.
      */
     private static int skipCount(Map<String, String> query) {
-        return Math.min(PagedListJson.number(query.getOrDefault("skip", "0")), SKIP_MAX);
+        return Math.min(PagedListJson.parseNumber(query.getOrDefault("skip", "0")), SKIP_MAX);
     }
 
     void addTrace(ObjectNode response, String id) {
         try {
-            response.set("life", reader.json(new ExplainMessage(id, "")));
+            response.set("life", queryRunner.runQueryAsJson(new ExplainMessage(id, "")));
         } catch (CommandFailure e) {
             if (!e.isPermanent()) {
                 throw e;

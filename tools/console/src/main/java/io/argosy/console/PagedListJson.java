@@ -38,13 +38,13 @@ final class PagedListJson {
                 .filter(each -> nameContains(name.apply(each), query.getOrDefault("find", "")))
                 .sorted(order)
                 .toList();
-        int from = Math.max(0, Math.min(found.size(), number(query.getOrDefault("from", "0"))));
+        int from = Math.max(0, Math.min(found.size(), parseNumber(query.getOrDefault("from", "0"))));
         response.put("all", found.size()).put("from", from);
         ArrayNode items = response.putArray("items");
         found.stream().skip(from).limit(PAGE_SIZE).forEach(each -> items.add(json.apply(each)));
     }
 
-    static int number(String text) {
+    static int parseNumber(String text) {
         return text.matches("\\d{1,8}") ? Integer.parseInt(text) : 0;
     }
 
@@ -57,18 +57,23 @@ final class PagedListJson {
         return switch (query.getOrDefault("sort", "")) {
             case "name" -> byName;
             case "stored" ->
-                Comparator.<TopicSummary>comparingLong(
-                                topic -> topic.row().total().storedBytes().orElse(0L))
+                Comparator.<TopicSummary>comparingLong(topic -> topic.row()
+                                .usageAcrossBrokerGroups()
+                                .storedBytes()
+                                .orElse(0L))
                         .thenComparingLong(topic -> topic.messages().orElse(0))
                         .reversed()
                         .thenComparing(byName);
             case "unread" ->
-                Comparator.<TopicSummary>comparingLong(
-                                topic -> topic.row().total().unreadBytes().orElse(0L))
+                Comparator.<TopicSummary>comparingLong(topic -> topic.row()
+                                .usageAcrossBrokerGroups()
+                                .unreadBytes()
+                                .orElse(0L))
                         .reversed()
                         .thenComparing(byName);
             default ->
-                Comparator.comparingDouble((TopicSummary topic) -> topic.rate().orElse(0))
+                Comparator.comparingDouble(
+                                (TopicSummary topic) -> topic.writeRate().orElse(0))
                         .reversed()
                         .thenComparing(byName);
         };
@@ -93,15 +98,15 @@ final class PagedListJson {
 
     /** @param nowMillis the end time of the topic's rate history */
     static ObjectNode json(TopicSummary topic, long nowMillis) {
-        ObjectNode node = JsonDocuments.object()
+        ObjectNode node = JsonDocuments.newObject()
                 .put("name", topic.name())
                 .put("queues", topic.queues())
                 .put("type", topic.row().type())
                 .put("retentionMillis", topic.row().topic().settings().getRetentionMillis())
                 .put("reserveBytes", topic.row().topic().settings().getReserveBytes());
-        TopicUsage.JSON_FIELDS.addTo(node, topic.row().total());
+        TopicUsage.JSON_FIELDS.addTo(node, topic.row().usageAcrossBrokerGroups());
         put(node, "messages", topic.messages());
-        put(node, "rate", topic.rate());
+        put(node, "rate", topic.writeRate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         topic.history().writeTo(node.putArray("past"), nowMillis, MetricHistory.ChartRange.DAY);
         return node;
@@ -110,20 +115,22 @@ final class PagedListJson {
     static ObjectNode json(GroupSummary group) {
         GroupMeasurements measurements = group.measurements();
         boolean known = group.state() != ConsumerGroupHealth.UNKNOWN;
-        ObjectNode node = JsonDocuments.object()
+        ObjectNode node = JsonDocuments.newObject()
                 .put("name", group.name())
                 .put("state", group.state().name());
         if (known) {
             var stats = measurements.stats();
             node.put("lag", measurements.lag())
-                    .put("lagSeconds", stats.unread().seconds())
+                    .put("lagSeconds", stats.totalBacklog().oldestAgeSeconds())
                     // Show 0 messages in flight if no consumer is connected, because those messages are only waiting
                     // for redelivery.
-                    .put("inFlight", stats.clients() == 0 ? 0 : stats.unread().inFlight())
+                    .put(
+                            "inFlight",
+                            stats.clientCount() == 0 ? 0 : stats.totalBacklog().inFlight())
                     .put(
                             "pendingRetries",
                             stats.retries().map(RetryBacklog::messages).orElse(null))
-                    .put("clients", stats.clients());
+                    .put("clients", stats.clientCount());
         } else {
             List.of("lag", "lagSeconds", "inFlight", "pendingRetries", "clients")
                     .forEach(node::putNull);
@@ -131,7 +138,7 @@ final class PagedListJson {
         put(node, "deadLetters", group.deadLetters());
         put(node, "taking", measurements.consumeRate());
         put(node, "arriving", measurements.arrivalRate());
-        put(node, "etaSeconds", measurements.etaSeconds());
+        put(node, "etaSeconds", measurements.secondsUntilCaughtUp());
         put(node, "lateInSeconds", measurements.secondsUntilLagging(AlertThreshold.GROUP_LAG_SECONDS.value()));
         node.put("lateSeconds", AlertThreshold.GROUP_LAG_SECONDS.value());
         group.topics().forEach(node.putArray("topics")::add);
@@ -140,12 +147,12 @@ final class PagedListJson {
     }
 
     static ObjectNode json(DeadLetterTotals deadLetters) {
-        ObjectNode node = JsonDocuments.object()
+        ObjectNode node = JsonDocuments.newObject()
                 .put("name", deadLetters.group())
                 .put("all", deadLetters.total())
-                .put("failedAgain", deadLetters.failedAgain())
-                .put("moreFailedAgain", deadLetters.moreFailedAgain());
-        put(node, "deadLetters", deadLetters.pending());
+                .put("failedAgain", deadLetters.failedAfterRedriveCount())
+                .put("moreFailedAgain", deadLetters.failedAfterRedriveIsLowerBound());
+        put(node, "deadLetters", deadLetters.pendingRedriveCount());
         deadLetters.brokerGroups().forEach(node.putArray("brokerGroups")::add);
         return node;
     }

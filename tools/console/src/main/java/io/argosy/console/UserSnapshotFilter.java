@@ -34,7 +34,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
     @Override
     public CachedClusterSnapshot get() {
         CachedClusterSnapshot all = poller.snapshot();
-        if (all.cluster().isEmpty()) {
+        if (all.clusterStatus().isEmpty()) {
             return all;
         }
         if (all.clusterDown()) {

@@ -69,7 +69,7 @@ public final class WebConsoleServer implements AutoCloseable {
             InstantSource clock,
             RandomGenerator random) {
         this.http = http;
-        this.poller = new ClusterPoller(backend.reader(), clock, POLL_INTERVAL);
+        this.poller = new ClusterPoller(backend.queryRunner(), clock, POLL_INTERVAL);
         this.tokenAuthenticator = new AccessTokenAuthenticator(random);
         this.changeRunner = new BackgroundChangeRunner(CHANGE_TIMEOUT);
         this.auth = new ConsoleAuthenticator(
@@ -79,7 +79,7 @@ public final class WebConsoleServer implements AutoCloseable {
                 new LoginSessionStore(clock, random, http.getAddress().getPort()),
                 users,
                 (user, own) -> {
-                    var visible = new UserSnapshotFilter(poller, own.reader(), System::nanoTime);
+                    var visible = new UserSnapshotFilter(poller, own.queryRunner(), System::nanoTime);
                     return new ConsoleApiHandler(poller, visible, own, user, changeRunner, clock);
                 });
     }
@@ -136,7 +136,8 @@ public final class WebConsoleServer implements AutoCloseable {
             headers.set("Referrer-Policy", "no-referrer");
             headers.set("Cache-Control", "no-store");
             String path = exchange.getRequestURI().getPath();
-            Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
+            Map<String, String> query =
+                    parseQueryString(exchange.getRequestURI().getRawQuery());
             String file = lastPathSegment(exchange.getRequestURI().getRawPath());
             if (path.contains(API_PREFIX)) {
                 JsonResponse reply = handleApiRequest(
@@ -144,7 +145,7 @@ public final class WebConsoleServer implements AutoCloseable {
                 headers.set("Content-Type", "application/json");
                 send(exchange, reply.status(), JsonDocuments.MAPPER.writeValueAsBytes(reply.body()));
             } else if (CONTENT_TYPES.containsKey(file)) {
-                file(exchange, file);
+                serveStaticFile(exchange, file);
             } else {
                 // Treat an unknown path as a proxy's prefix for the console. Redirect to it with a trailing slash,
                 // which the page's relative URLs need.
@@ -196,7 +197,7 @@ public final class WebConsoleServer implements AutoCloseable {
         }
     }
 
-    private static void file(HttpExchange exchange, String path) throws IOException {
+    private static void serveStaticFile(HttpExchange exchange, String path) throws IOException {
         String name = path.equals("/") ? "/index.html" : path;
         try (InputStream file = WebConsoleServer.class.getResourceAsStream("web" + name)) {
             if (file == null) {
@@ -216,7 +217,7 @@ public final class WebConsoleServer implements AutoCloseable {
         exchange.getResponseBody().write(bytes);
     }
 
-    private static Map<String, String> query(@org.jspecify.annotations.Nullable String raw) {
+    private static Map<String, String> parseQueryString(@org.jspecify.annotations.Nullable String raw) {
         Map<String, String> query = new HashMap<>();
         for (String pair : raw == null ? new String[0] : raw.split("&")) {
             int equals = pair.indexOf('=');

@@ -56,12 +56,12 @@ class ChangeRequestDecoderTest {
     @Test
     void decodesNamesFlagsAndValues() {
         assertThat(decode("topic undelete --id 3 --replace --as=-old -- -orders")
-                        .change())
+                        .decodeChange())
                 .isEqualTo(new UndoDeletion(DeletedResource.Kind.TOPIC, "-orders", "-old", true, 3));
         assertThat(decode("dlq redrive --dry-run --only-this-group --where a=1 --rate 5 billing")
-                        .change())
+                        .decodeChange())
                 .isEqualTo(new RedriveDeadLetters("billing", true, "", "a=1", 5, true));
-        assertThat(decode("txn rollback t").change()).isEqualTo(new EndTransaction("t", false));
+        assertThat(decode("txn rollback t").decodeChange()).isEqualTo(new EndTransaction("t", false));
         assertThat(decode("raft transfer --broker-group g2 --to 3").brokerGroups())
                 .containsExactly("g2");
     }
@@ -79,7 +79,7 @@ class ChangeRequestDecoderTest {
                 "produce orders"
             })
     void invalidValuesAreUsageErrors(String words) {
-        assertThatThrownBy(decode(words)::change)
+        assertThatThrownBy(decode(words)::decodeChange)
                 .isInstanceOfSatisfying(
                         CommandFailure.class, e -> assertThat(e.exitCode()).isEqualTo(2));
     }

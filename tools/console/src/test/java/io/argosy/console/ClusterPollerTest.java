@@ -35,14 +35,14 @@ class ClusterPollerTest {
     private long nowMillis = Duration.ofDays(20_000).toMillis();
 
     private final ClusterQueryRunner queryRunner =
-            ScriptedCluster.backend(this::respond).reader();
+            ScriptedCluster.backend(this::respond).queryRunner();
 
     @AutoClose
     private final ClusterPoller poller =
             new ClusterPoller(queryRunner, () -> Instant.ofEpochMilli(nowMillis), Duration.ZERO);
 
     private ChangeOutput respond(List<String> words, boolean json) {
-        ObjectNode out = JsonDocuments.object();
+        ObjectNode out = JsonDocuments.newObject();
         executedCommands.add(String.join(" ", words));
         switch (String.join(" ", words)) {
             case "cluster status --no-groups" -> {
@@ -61,12 +61,12 @@ class ClusterPollerTest {
         return new ChangeOutput(exitCode, out.toString(), exitCode == 0 ? "" : "warning: broker group g2 is left out");
     }
 
-    private static ObjectNode row(ArrayNode items, String name, String brokerGroup) {
+    private static ObjectNode addRow(ArrayNode items, String name, String brokerGroup) {
         return items.addObject().put("name", name).put("brokerGroup", brokerGroup);
     }
 
     private ObjectNode laggingGroup(int clients) {
-        ObjectNode row = row(groups, "billing", "g1")
+        ObjectNode row = addRow(groups, "billing", "g1")
                 .put("lag", 5000)
                 .put("lagSeconds", 90)
                 .put("done", 100)
@@ -86,12 +86,12 @@ class ClusterPollerTest {
     void noDataIsShownUntilTheAccessControlModeIsKnown() {
         accessModeOutput = new ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
-        assertThat(poller.snapshot().cluster()).isEmpty();
+        assertThat(poller.snapshot().clusterStatus()).isEmpty();
         assertThat(poller.snapshot().problem()).hasValue("no broker answers");
 
         accessModeOutput = new ChangeOutput(0, "{\"access\": \"on\"}", "");
         poller.poll();
-        assertThat(poller.snapshot().cluster()).isPresent();
+        assertThat(poller.snapshot().clusterStatus()).isPresent();
         assertThat(poller.requiresLogin()).isTrue();
 
         accessModeOutput = new ChangeOutput(3, "", "argosy: no broker answers");
@@ -137,7 +137,7 @@ class ClusterPollerTest {
         assertThat(pollAfter(10).measurements().arrivalRate()).isEmpty();
     }
 
-    private static ObjectNode topic(ObjectNode row, String topic, boolean subscribed) {
+    private static ObjectNode addTopic(ObjectNode row, String topic, boolean subscribed) {
         row.withArray("topics").add(topic);
         return row.withArray("byTopic")
                 .addObject()
@@ -150,10 +150,10 @@ class ClusterPollerTest {
 
     @Test
     void ratesCoverSubscribedTopicsOrOnlyTheSelectedTopic() {
-        ObjectNode row = row(groups, "billing", "g1").put("clients", 1).put("done", 0);
-        ObjectNode orders = topic(row, "orders", true);
-        ObjectNode refunds = topic(row, "refunds", true);
-        ObjectNode parcels = topic(row, "parcels", false);
+        ObjectNode row = addRow(groups, "billing", "g1").put("clients", 1).put("done", 0);
+        ObjectNode orders = addTopic(row, "orders", true);
+        ObjectNode refunds = addTopic(row, "refunds", true);
+        ObjectNode parcels = addTopic(row, "parcels", false);
         pollAfter(0);
 
         orders.put("done", 100);
@@ -165,7 +165,7 @@ class ClusterPollerTest {
         assertThat(seen.measurements().consumeRate()).hasValue(13);
         assertThat(seen.measurements().arrivalRate()).hasValue(15);
         assertThat(List.of("orders", "refunds", "parcels"))
-                .map(topic -> page("topics/" + topic).at("/readers/0"))
+                .map(topic -> fetchPage("topics/" + topic).at("/readers/0"))
                 .map(reader -> reader.get("state").asText() + " " + reader.get("lag") + " " + reader.get("taking"))
                 .containsExactly("KEEPS 0 10.0", "GROWS 20 3.0", "LEFT_TOPIC 5000 null");
     }
@@ -196,14 +196,14 @@ class ClusterPollerTest {
     @Test
     void pendingDeadLettersAreCountedAcrossBrokerGroupsAndOutliveTheirConsumerGroup() {
         laggingGroup(1);
-        row(topics, "%DLQ%billing", "g1").put("messages", 7);
-        row(deadLetters, "billing", "g1").put("letters", 7).put("waiting", 2);
-        row(deadLetters, "billing", "g2").put("letters", 4).put("waiting", 4);
-        row(deadLetters, "deleted", "g1").put("letters", 9).put("waiting", 9);
-        row(deadLetters, "mended", "g1").put("letters", 174).put("waiting", 0);
+        addRow(topics, "%DLQ%billing", "g1").put("messages", 7);
+        addRow(deadLetters, "billing", "g1").put("letters", 7).put("waiting", 2);
+        addRow(deadLetters, "billing", "g2").put("letters", 4).put("waiting", 4);
+        addRow(deadLetters, "deleted", "g1").put("letters", 9).put("waiting", 9);
+        addRow(deadLetters, "mended", "g1").put("letters", 174).put("waiting", 0);
 
         assertThat(pollAfter(0).deadLetters()).isEqualTo(OptionalLong.of(2 + 4));
-        assertThat(poller.snapshot().deadLettersOf("deleted").orElseThrow().pending())
+        assertThat(poller.snapshot().deadLettersOf("deleted").orElseThrow().pendingRedriveCount())
                 .isEqualTo(OptionalLong.of(9));
         assertThat(poller.snapshot().issues())
                 .filteredOn(issue -> issue.kind() == HealthIssueKind.LETTERS)
@@ -214,10 +214,10 @@ class ClusterPollerTest {
     @Test
     void deadLettersAreRecountedOnlyAfterAdditionsOrRedrives() {
         laggingGroup(1);
-        ObjectNode topic = row(topics, "%DLQ%billing", "g1").put("messages", 58);
-        ObjectNode back = row(groups, "%REDRIVE%billing", "g1").put("done", 32);
+        ObjectNode topic = addRow(topics, "%DLQ%billing", "g1").put("messages", 58);
+        ObjectNode back = addRow(groups, "%REDRIVE%billing", "g1").put("done", 32);
         ObjectNode counted =
-                row(deadLetters, "billing", "g1").put("letters", 58).put("waiting", 26);
+                addRow(deadLetters, "billing", "g1").put("letters", 58).put("waiting", 26);
         pollAfter(0);
         assertThat(pollAfter(5).deadLetters()).hasValue(26);
         assertThat(executedCommands).containsOnlyOnce("dlq list");
@@ -234,12 +234,12 @@ class ClusterPollerTest {
     @Test
     void deadLetterPageUpdatesItsCountWithoutRereading() {
         laggingGroup(1);
-        ObjectNode topic = row(topics, "%DLQ%billing", "g1").put("messages", 58);
+        ObjectNode topic = addRow(topics, "%DLQ%billing", "g1").put("messages", 58);
         ObjectNode counted =
-                row(deadLetters, "billing", "g1").put("letters", 58).put("waiting", 26);
+                addRow(deadLetters, "billing", "g1").put("letters", 58).put("waiting", 26);
         pollAfter(0);
         Map<String, String> again =
-                Map.of("counted", page("dead/billing").path("counted").asText());
+                Map.of("counted", fetchPage("dead/billing").path("counted").asText());
 
         JsonNode page = api().handleRead("dead/billing", again).body();
         assertThat(page.at("/figures/deadLetters").asInt()).isEqualTo(26);
@@ -261,7 +261,7 @@ class ClusterPollerTest {
         status = new ChangeOutput(3, "", "argosy: cannot connect");
         pollAfter(30);
 
-        JsonNode overview = page("overview");
+        JsonNode overview = fetchPage("overview");
         assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_BROKER");
         assertThat(overview.path("at").asLong()).isEqualTo(seenMillis);
         assertThat(overview.path("marks").toString()).isEqualTo("{\"cluster\":{\"count\":1,\"kind\":\"wrong\"}}");
@@ -277,11 +277,11 @@ class ClusterPollerTest {
     @Test
     void statisticsWithoutALeaderAreUnknownInsteadOfZero() {
         laggingGroup(1);
-        row(topics, "orders", "g1");
+        addRow(topics, "orders", "g1");
 
         pollAfter(0);
 
-        JsonNode topic = page("topics");
+        JsonNode topic = fetchPage("topics");
         assertThat(topic.at("/items/0/messages").isNull()).isTrue();
         assertThat(topic.path("rate").isNull()).isTrue();
     }
@@ -289,21 +289,21 @@ class ClusterPollerTest {
     @Test
     void sumIsUnknownIfAnyPartIsUnknown() {
         laggingGroup(1);
-        row(groups, "mailer", "g2");
-        row(topics, "orders", "g1").put("messages", 5).put("written", 5);
-        row(topics, "orders", "g2");
-        row(topics, "%DLQ%mailer", "g1").put("messages", 8).put("written", 8);
-        row(deadLetters, "mailer", "g1").put("letters", 8).put("waiting", 8);
-        row(deadLetters, "warehouse", "g2").put("letters", 120);
+        addRow(groups, "mailer", "g2");
+        addRow(topics, "orders", "g1").put("messages", 5).put("written", 5);
+        addRow(topics, "orders", "g2");
+        addRow(topics, "%DLQ%mailer", "g1").put("messages", 8).put("written", 8);
+        addRow(deadLetters, "mailer", "g1").put("letters", 8).put("waiting", 8);
+        addRow(deadLetters, "warehouse", "g2").put("letters", 120);
 
         pollAfter(0);
         pollAfter(5);
 
-        JsonNode figures = page("overview").path("figures");
+        JsonNode figures = fetchPage("overview").path("figures");
         assertThat(List.of("letters", "in", "out"))
                 .allMatch(sum -> figures.path(sum).isNull());
-        assertThat(page("dead").path("items").findValuesAsText("name")).containsExactly("mailer", "warehouse");
-        JsonNode orders = page("topics/orders");
+        assertThat(fetchPage("dead").path("items").findValuesAsText("name")).containsExactly("mailer", "warehouse");
+        JsonNode orders = fetchPage("topics/orders");
         assertThat(List.of("messages", "rate"))
                 .allMatch(sum -> orders.path("figures").path(sum).isNull());
         assertThat(orders.path("moreMayRead").asBoolean()).isTrue();
@@ -315,14 +315,14 @@ class ClusterPollerTest {
         HealthIssue leaderless = new HealthIssue(HealthIssueKind.NO_LEADER, "g1", "no leader");
         status = new ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
         pollAfter(0);
-        assertThat(page("transactions").at("/leaderless/0").asText()).isEqualTo("g1");
+        assertThat(fetchPage("transactions").at("/leaderless/0").asText()).isEqualTo("g1");
 
         status = new ChangeOutput(3, "", "argosy: cannot connect");
         pollAfter(5);
         executedCommands.clear();
 
         assertThat(List.of("transactions", "timers", "clients", "messages/01", "groups/billing", "dead/billing"))
-                .map(this::page)
+                .map(this::fetchPage)
                 .allMatch(page -> page.path("down").asBoolean() && page.has("failed"));
         assertThat(executedCommands).isEmpty();
     }
@@ -330,8 +330,8 @@ class ClusterPollerTest {
     @Test
     void tenThousandTopicsAndGroupsArePaginated() {
         for (int i = 0; i < RESOURCE_COUNT; i++) {
-            row(topics, "topic-" + i, "g1").put("messages", i).put("written", i);
-            row(groups, "group-" + i, "g1")
+            addRow(topics, "topic-" + i, "g1").put("messages", i).put("written", i);
+            addRow(groups, "group-" + i, "g1")
                     .put("lag", i)
                     .put("lagSeconds", i)
                     .put("done", 0)
@@ -346,18 +346,18 @@ class ClusterPollerTest {
                     .body();
             assertThat(last.path("all").asInt()).isEqualTo(RESOURCE_COUNT);
             assertThat(last.path("items")).hasSize(10);
-            JsonNode first = page(page);
+            JsonNode first = fetchPage(page);
             assertThat(first.path("items")).hasSize(PagedListJson.PAGE_SIZE);
             assertThat(first.toString()).hasSizeLessThan(100_000);
         }
-        assertThat(page("overview").toString()).hasSizeLessThan(100_000);
-        JsonNode topic = page("topics/topic-7");
+        assertThat(fetchPage("overview").toString()).hasSizeLessThan(100_000);
+        JsonNode topic = fetchPage("topics/topic-7");
         assertThat(topic.path("readers")).hasSize(PagedListJson.PAGE_SIZE);
         assertThat(topic.path("readerCount").asInt()).isEqualTo(RESOURCE_COUNT);
         assertThat(topic.path("wrong").asInt()).as("all that are late").isEqualTo(RESOURCE_COUNT - 10);
     }
 
-    private JsonNode page(String path) {
+    private JsonNode fetchPage(String path) {
         return api().handleRead(path, Map.of()).body();
     }
 

@@ -26,7 +26,7 @@ final class ConsoleBackendTest {
             throw new ArithmeticException("long overflow");
         };
 
-        assertThatThrownBy(() -> backend.reader().read(query))
+        assertThatThrownBy(() -> backend.queryRunner().runQuery(query))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("long overflow");
     }

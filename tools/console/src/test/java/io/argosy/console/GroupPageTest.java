@@ -19,7 +19,7 @@ final class GroupPageTest {
 
     @AutoClose
     private final ClusterPoller poller =
-            new ClusterPoller(ScriptedCluster.backend(this::respond).reader(), clock, Duration.ofSeconds(1));
+            new ClusterPoller(ScriptedCluster.backend(this::respond).queryRunner(), clock, Duration.ofSeconds(1));
 
     private long lag = 773;
     private int clients = 1;
@@ -31,7 +31,7 @@ final class GroupPageTest {
         lag = 864;
         poller.poll();
 
-        JsonNode page = page(snapshot);
+        JsonNode page = fetchPage(snapshot);
 
         assertThat(page.at("/figures/lag").asLong()).isEqualTo(773);
         assertThat(page.at("/past/119").asLong()).isEqualTo(773);
@@ -40,12 +40,13 @@ final class GroupPageTest {
     @Test
     void messagesAreInFlightOnlyWhileAConsumerIsConnected() {
         poller.poll();
-        assertThat(page(poller.snapshot()).at("/figures/inFlight").asLong()).isEqualTo(700);
+        assertThat(fetchPage(poller.snapshot()).at("/figures/inFlight").asLong())
+                .isEqualTo(700);
 
         clients = 0;
         poller.poll();
 
-        JsonNode figures = page(poller.snapshot()).path("figures");
+        JsonNode figures = fetchPage(poller.snapshot()).path("figures");
         assertThat(figures.path("inFlight").asLong(-1)).isZero();
         assertThat(figures.path("lag").asLong()).isEqualTo(773);
     }
@@ -54,13 +55,13 @@ final class GroupPageTest {
     void pendingRetriesAppearInTheStatisticsAndTheDiagnosis() {
         poller.poll();
 
-        JsonNode page = page(poller.snapshot());
+        JsonNode page = fetchPage(poller.snapshot());
 
         assertThat(page.at("/figures/pendingRetries").asLong()).isEqualTo(20);
         assertThat(page.path("reasons").findValuesAsText("code")).contains("PENDING_RETRIES");
     }
 
-    private JsonNode page(CachedClusterSnapshot snapshot) {
+    private JsonNode fetchPage(CachedClusterSnapshot snapshot) {
         try (BackgroundChangeRunner changeRunner = new BackgroundChangeRunner(Duration.ofSeconds(1))) {
             return new ConsoleApiHandler(
                             poller, () -> snapshot, ScriptedCluster.backend(this::respond), "", changeRunner, clock)

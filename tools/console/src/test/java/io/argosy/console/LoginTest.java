@@ -43,7 +43,7 @@ class LoginTest {
     private WebConsoleServer console;
 
     private String token = "";
-    private String key = "";
+    private String csrfToken = "";
     private String cookie = "";
 
     private ConsoleBackend backendFor(String user, String secret) {
@@ -85,7 +85,7 @@ class LoginTest {
         String set = in.headers().firstValue("set-cookie").orElseThrow();
         assertThat(set).contains("HttpOnly", "SameSite=Strict").doesNotContain("Path", "Secure");
         cookie = set.replaceFirst(";.*", "");
-        key = json(in).path("key").asText();
+        csrfToken = json(in).path("key").asText();
     }
 
     @Test
@@ -137,13 +137,14 @@ class LoginTest {
     void userSeesOnlyPermittedResourcesAndCommandsRunAsThatUser() throws Exception {
         logIn();
 
-        JsonNode topics = json(get("/api/topics", key, cookie));
+        JsonNode topics = json(get("/api/topics", csrfToken, cookie));
         assertThat(topics.path("items").findValuesAsText("name")).containsExactly("orders");
         assertThat(topics.path("user").asText()).isEqualTo("anna");
-        assertThat(json(get("/api/groups", key, cookie)).path("all").asInt()).isZero();
-        assertThat(get("/api/find?text=a", key, cookie).body()).doesNotContain("salaries", "payroll");
+        assertThat(json(get("/api/groups", csrfToken, cookie)).path("all").asInt())
+                .isZero();
+        assertThat(get("/api/find?text=a", csrfToken, cookie).body()).doesNotContain("salaries", "payroll");
 
-        assertThat(json(post("/api/run", "{\"words\": [\"group\", \"resume\", \"billing\"]}", key, cookie))
+        assertThat(json(post("/api/run", "{\"words\": [\"group\", \"resume\", \"billing\"]}", csrfToken, cookie))
                         .path("out")
                         .asText())
                 .isEqualTo("done");
@@ -154,7 +155,7 @@ class LoginTest {
     void sameNamedCookieFromAnotherPathDoesNotShadowTheSession() throws Exception {
         logIn();
 
-        assertThat(get("/api/overview", key, cookie.replaceFirst("=.*", "=old; ") + cookie)
+        assertThat(get("/api/overview", csrfToken, cookie.replaceFirst("=.*", "=old; ") + cookie)
                         .statusCode())
                 .isEqualTo(200);
     }
@@ -169,7 +170,7 @@ class LoginTest {
             assertThat(post("/api/run", resume, guess, cookie).statusCode()).isEqualTo(401);
             assertThat(get("/api/overview", guess, cookie).statusCode()).isEqualTo(401);
         }
-        assertThat(get("/api/overview", key, "").statusCode()).isEqualTo(401);
+        assertThat(get("/api/overview", csrfToken, "").statusCode()).isEqualTo(401);
         assertThat(post("/api/login", LOGIN_BODY, "", "").statusCode()).isEqualTo(401);
         assertThat(executedCommands).doesNotContain("anna: group resume billing");
     }
@@ -177,24 +178,24 @@ class LoginTest {
     @Test
     void sessionEndsOnLogoutOrTimeout() throws Exception {
         logIn();
-        assertThat(post("/api/logout", "{}", key, cookie).headers().firstValue("set-cookie"))
+        assertThat(post("/api/logout", "{}", csrfToken, cookie).headers().firstValue("set-cookie"))
                 .hasValueSatisfying(gone -> assertThat(gone).contains("Max-Age=0"));
-        assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
+        assertThat(get("/api/overview", csrfToken, cookie).statusCode()).isEqualTo(401);
 
         logIn();
         now = now.plus(LoginSessionStore.IDLE_TIMEOUT);
-        assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(200);
+        assertThat(get("/api/overview", csrfToken, cookie).statusCode()).isEqualTo(200);
         now = now.plus(LoginSessionStore.IDLE_TIMEOUT).plusMillis(1);
-        assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
+        assertThat(get("/api/overview", csrfToken, cookie).statusCode()).isEqualTo(401);
 
         logIn();
         Instant end = now.plus(LoginSessionStore.LIFETIME_MAX);
         while (!now.isAfter(end)) {
-            assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(200);
+            assertThat(get("/api/overview", csrfToken, cookie).statusCode()).isEqualTo(200);
             now = now.plus(LoginSessionStore.IDLE_TIMEOUT);
         }
         now = end.plusMillis(1);
-        assertThat(get("/api/overview", key, cookie).statusCode()).isEqualTo(401);
+        assertThat(get("/api/overview", csrfToken, cookie).statusCode()).isEqualTo(401);
     }
 
     private HttpResponse<String> post(String path, String body, String header, String sent) throws Exception {

@@ -78,14 +78,14 @@ interface ScriptedCluster {
         ClusterQueryRunner reader = new ClusterQueryRunner() {
             @Override
             @SuppressWarnings("unchecked") // toReport returns the result type of each query.
-            public <R extends QueryResult> Response<R> read(ClusterQuery<R> query) {
+            public <R extends QueryResult> Response<R> runQuery(ClusterQuery<R> query) {
                 ChangeOutput response = runScript(script, query);
                 return new Response<>(
                         (R) toReport(query, parse(response)), response.exitCode() == CliExitCodes.OK, response.err());
             }
 
             @Override
-            public JsonNode json(ClusterQuery<?> query) {
+            public JsonNode runQueryAsJson(ClusterQuery<?> query) {
                 return parse(runScript(script, query));
             }
         };

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Each text in the console's scripts has a Chinese translation with the same placeholders. */
 final class TranslationsTest {
 
-    private static final Path PAGES = Path.of("src/main/resources/io/argosy/console/web");
+    private static final Path PAGES_DIRECTORY = Path.of("src/main/resources/io/argosy/console/web");
 
     /** Ends before the English text, which the Chinese one follows. */
     private static final Pattern TRANSLATION_PAIR =
@@ -29,7 +29,7 @@ final class TranslationsTest {
     void everyTextHasATranslationWithTheSamePlaceholders() throws IOException {
         List<String> faults = new ArrayList<>();
         long pairs = 0;
-        try (Stream<Path> files = Files.list(PAGES)) {
+        try (Stream<Path> files = Files.list(PAGES_DIRECTORY)) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith(".js")).toList()) {
                 String script = Files.readString(file);
@@ -60,7 +60,7 @@ final class TranslationsTest {
     private static List<String> translationErrors(String script) {
         List<String> faults = new ArrayList<>();
         TRANSLATION_PAIR.matcher(script).results().forEach(found -> {
-            List<String> arguments = arguments(script, found.end());
+            List<String> arguments = parseCallArguments(script, found.end());
             String english = arguments.get(0);
             String chinese = arguments.size() > 1 ? arguments.get(1) : "";
             String parts = arguments.size() > 2 ? arguments.get(2) : "";
@@ -88,11 +88,11 @@ final class TranslationsTest {
     }
 
     /** Up to the bracket that closes their list. */
-    private static List<String> arguments(String script, int from) {
+    private static List<String> parseCallArguments(String script, int from) {
         List<String> arguments = new ArrayList<>();
         int at = from;
         do {
-            int end = endOf(script, at, ",)}");
+            int end = endOfExpression(script, at, ",)}");
             arguments.add(script.substring(at, end));
             at = end + 1;
         } while (script.charAt(at - 1) == ',');
@@ -100,26 +100,26 @@ final class TranslationsTest {
     }
 
     /** The first of these characters that is not within brackets or quotes. */
-    private static int endOf(String script, int from, String ends) {
+    private static int endOfExpression(String script, int from, String ends) {
         int at = from;
         while (ends.indexOf(script.charAt(at)) < 0) {
             char first = script.charAt(at);
             int bracket = "([{".indexOf(first);
             if (bracket >= 0) {
-                at = endOf(script, at + 1, ")]}".substring(bracket, bracket + 1));
+                at = endOfExpression(script, at + 1, ")]}".substring(bracket, bracket + 1));
             } else if ("'\"`".indexOf(first) >= 0) {
-                at = endOfText(script, at + 1, first);
+                at = endOfStringLiteral(script, at + 1, first);
             }
             at++;
         }
         return at;
     }
 
-    private static int endOfText(String script, int from, char quote) {
+    private static int endOfStringLiteral(String script, int from, char quote) {
         int at = from;
         while (script.charAt(at) != quote) {
             if (quote == '`' && script.startsWith("${", at)) {
-                at = endOf(script, at + 2, "}");
+                at = endOfExpression(script, at + 2, "}");
             }
             at += script.charAt(at) == '\\' ? 2 : 1;
         }

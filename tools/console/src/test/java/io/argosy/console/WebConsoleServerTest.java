@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 /** Sends the requests of browsers and of cross-site pages to a console with a scripted cluster. */
 class WebConsoleServerTest {
 
-    private static final String GROUPS = """
+    private static final String GROUPS_JSON = """
             {"items": [
               {"name": "billing", "brokerGroup": "g1", "lag": 4000, "lagSeconds": 90, "done": 10, "clients": 0, "deadLetters": 3, "topics": ["orders"]},
               {"name": "%REDRIVE%billing", "brokerGroup": "g1", "lag": 2, "done": 1},
@@ -62,10 +62,10 @@ class WebConsoleServerTest {
                     {"items": [{"name": "orders", "queues": 8, "messages": 5, "written": 9},
                       {"name": "%DLQ%billing", "brokerGroup": "g1", "queues": 1, "messages": 3, "written": 3}]}
                     """;
-            case "group list" -> GROUPS;
-            case "message list --limit=26 -- orders" -> messages(26);
-            case "message query --limit=26 --key=order-7" -> messages(2);
-            case "message list --limit=51 --to=2026-01-31T12:00:00.001Z -- orders" -> messages(30);
+            case "group list" -> GROUPS_JSON;
+            case "message list --limit=26 -- orders" -> messagesJson(26);
+            case "message query --limit=26 --key=order-7" -> messagesJson(2);
+            case "message list --limit=51 --to=2026-01-31T12:00:00.001Z -- orders" -> messagesJson(30);
             case "client list" -> """
                     {"items": [{"name": "shop", "group": "billing", "leftAt": "2026-01-31T12:00:00Z"},
                       {"name": "looked", "group": "argosy-cli-reader", "leftAt": "2026-01-31T12:00:00Z"},
@@ -79,7 +79,7 @@ class WebConsoleServerTest {
     }
 
     /** Returns messages with the same store time, as in a batch. */
-    private static String messages(int count) {
+    private static String messagesJson(int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> "{\"messageId\": \"" + i + "\", \"storedAt\": \"2026-01-31T12:00:00Z\"}")
                 .collect(Collectors.joining(",", "{\"items\": [", "]}"));

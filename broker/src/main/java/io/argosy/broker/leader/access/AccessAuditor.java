@@ -36,7 +36,7 @@ public final class AccessAuditor {
      * The maximum number of audit events of one kind that are recorded per hour for one user. Anonymous callers are
      * counted per host.
      */
-    static final int MAX_OF_ONE = 200;
+    static final int EVENTS_PER_CALLER_MAX = 200;
 
     /** The length to which the user name of a failed login is truncated in the audit event. */
     private static final int NAME_CHARS_MAX = 127;
@@ -55,7 +55,7 @@ public final class AccessAuditor {
      */
     private static final class RecentEvents {
         private final Map<EventKey, Long> millisByEvent = new HashMap<>();
-        private final Map<String, Integer> counts = new HashMap<>();
+        private final Map<String, Integer> countsByCaller = new HashMap<>();
         private long lastCleanupMillis;
         private Optional<Long> limitReachedMillis = Optional.empty();
 
@@ -71,8 +71,8 @@ public final class AccessAuditor {
                 lastCleanupMillis = millis;
                 expireUpTo(millis - REPEAT_INTERVAL.toMillis());
             }
-            int count = counts.getOrDefault(note.caller, 0);
-            if (millisByEvent.containsKey(note) || count >= MAX_OF_ONE) {
+            int count = countsByCaller.getOrDefault(note.caller, 0);
+            if (millisByEvent.containsKey(note) || count >= EVENTS_PER_CALLER_MAX) {
                 return 0;
             }
             if (millisByEvent.size() >= EVENTS_MAX) {
@@ -83,7 +83,7 @@ public final class AccessAuditor {
                 return isNews ? LIMIT_REACHED : 0;
             }
             millisByEvent.put(note, millis);
-            counts.put(note.caller, count + 1);
+            countsByCaller.put(note.caller, count + 1);
             return count + 1;
         }
 
@@ -91,18 +91,18 @@ public final class AccessAuditor {
             millisByEvent.entrySet().removeIf(note -> {
                 boolean isOver = note.getValue() <= millis;
                 if (isOver) {
-                    counts.merge(note.getKey().caller, -1, Integer::sum);
+                    countsByCaller.merge(note.getKey().caller, -1, Integer::sum);
                 }
                 return isOver;
             });
-            counts.values().removeIf(count -> count == 0);
+            countsByCaller.values().removeIf(count -> count == 0);
         }
     }
 
     private final Map<NoteKind, RecentEvents> recentByKind = new EnumMap<>(NoteKind.class);
     private final InstantSource clock;
     private final FailedLoginCounter failedLogins;
-    private volatile Consumer<ChangeNote> millisByEvent = note -> {};
+    private volatile Consumer<ChangeNote> sink = note -> {};
 
     public AccessAuditor(InstantSource clock) {
         this.clock = clock;
@@ -111,7 +111,7 @@ public final class AccessAuditor {
 
     /** Sets the callback that receives the audit events. */
     public void setSink(Consumer<ChangeNote> list) {
-        millisByEvent = list;
+        sink = list;
     }
 
     /** Returns the counter of consecutive failed logins. */
@@ -181,16 +181,16 @@ public final class AccessAuditor {
         }
         ChangeNote.Builder note = ChangeNote.newBuilder().setKind(kind).setBy(by);
         if (count == LIMIT_REACHED) {
-            millisByEvent.accept(note.setAction("leave out notes")
+            sink.accept(note.setAction("leave out notes")
                     .setDetails("there were " + EVENTS_MAX
                             + " of this kind within the hour at this broker: this one and others are not"
                             + " noted until the first of them are an hour old")
                     .build());
         } else if (count > 0) {
-            millisByEvent.accept(note.setAction(action)
+            sink.accept(note.setAction(action)
                     .setResource(resource)
                     .setDetails(
-                            count < MAX_OF_ONE
+                            count < EVENTS_PER_CALLER_MAX
                                     ? details
                                     : (details + " (more of this is not noted within the hour)").strip())
                     .build());

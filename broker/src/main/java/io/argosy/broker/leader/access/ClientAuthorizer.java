@@ -54,10 +54,10 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private final LongSupplier nanoClock;
     private final MissingPermissionTracker missing;
     private volatile AccessTable table = AccessTable.NONE;
-    private volatile List<String> managedByAll = List.of();
+    private volatile List<String> resourcesManagedByAllUsers = List.of();
 
     /** When each user's old secret, which is still valid during a rotation, last signed a request here. */
-    private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
+    private final Map<String, Long> oldSecretLastUsedNanos = new ConcurrentHashMap<>();
 
     private volatile OpenTo openTo = OpenTo.EVERYBODY;
     private volatile BooleanSupplier settingsSynced = () -> true;
@@ -97,15 +97,15 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AccessTable next;
         try {
             ClusterSettings content = ClusterSettings.parseFrom(settings.content());
-            next = AccessTable.of(content, secret, user -> olderSecretNanos.put(user, nanoClock.getAsLong()));
-            olderSecretNanos
+            next = AccessTable.of(content, secret, user -> oldSecretLastUsedNanos.put(user, nanoClock.getAsLong()));
+            oldSecretLastUsedNanos
                     .keySet()
                     .retainAll(content.getUsersList().stream()
                             .filter(user -> user.getSecretsCount() > 1)
                             .map(User::getName)
                             .toList());
-            managedByAll = content.getGrantsList().stream()
-                    .filter(grant -> grant.getUser().equals(AccessTable.EVERYONE)
+            resourcesManagedByAllUsers = content.getGrantsList().stream()
+                    .filter(grant -> grant.getUser().equals(AccessTable.WILDCARD_USER)
                             && grant.getAction() == GrantedAction.GRANTED_ACTION_MANAGE)
                     .map(Grant::getResource)
                     .toList();
@@ -116,13 +116,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                     e);
             return;
         }
-        missing.setTable(next);
+        missing.setAccessTable(next);
         table = next;
         log.info(
                 "users and permissions version={} home={} access={}",
                 settings.version().version(),
                 settings.version().ownerGroup(),
-                next.isOff() ? "off" : next.isLogOnly() ? "log" : "on");
+                next.isAccessControlOff() ? "off" : next.isLogOnly() ? "log" : "on");
         if (!next.canVerifySignatures()) {
             log.error("no user can be authenticated: the cluster secret was changed without 'argosy cluster rekey'");
         }
@@ -131,7 +131,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     /** Returns the users whose clients still sign requests with their old secret after a secret rotation. */
     public List<OlderSecret> oldSecretsInUse() {
         long now = nanoClock.getAsLong();
-        return olderSecretNanos.entrySet().stream()
+        return oldSecretLastUsedNanos.entrySet().stream()
                 .map(used -> OlderSecret.newBuilder()
                         .setUser(used.getKey())
                         .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(Math.max(0, now - used.getValue())))
@@ -140,8 +140,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     /** Returns the resources on which all users were granted the manage permission, which is usually a mistake. */
-    public List<String> managedByAll() {
-        return managedByAll;
+    public List<String> resourcesManagedByAllUsers() {
+        return resourcesManagedByAllUsers;
     }
 
     /**
@@ -158,24 +158,27 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * the client's address.
      */
     private AuthenticationResult blockIfAnonymous(AuthenticationResult identity, boolean remote) {
-        return !openTo.requiresUser(remote) || identity.isAuthenticated() ? identity : identity.denyRemote();
+        return !openTo.requiresUser(remote) || identity.isAuthenticated()
+                ? identity
+                : identity.withRemoteAccessDenied();
     }
 
     @Override
-    public Optional<String> remoteRejection(Supplier<AuthenticationResult> signed, ClientConnection connection) {
+    public Optional<String> remoteClientRejectionReason(
+            Supplier<AuthenticationResult> signed, ClientConnection connection) {
         if (!openTo.requiresUser(connection.isRemoteHost())) {
             return Optional.empty();
         }
         AuthenticationResult key = signed.get();
         AuthenticationResult identity =
                 key.equals(AuthenticationResult.NONE) && !connection.user().isEmpty()
-                        ? table.identifyByCertificate(connection.user(), connection.userSinceMillis())
+                        ? table.identifyByCertificate(connection.user(), connection.certificateIssuedMillis())
                         : key;
         return remoteDenial(blockIfAnonymous(identity, true)).map(BrokerError::text);
     }
 
     private Optional<BrokerError> remoteDenial(AuthenticationResult identity) {
-        return identity.isRemoteDenied()
+        return identity.isRemoteAccessDenied()
                 ? Optional.of(new BrokerError(ErrorCode.UNAUTHORIZED, identity.denialText(trustsLocalAddresses())))
                 : Optional.empty();
     }
@@ -192,14 +195,14 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         AuthenticationResult identity = now.identify(accessKey, signed.toByteArray(), signature);
         // While access control is off or only logs violations, a client with a wrong access key is treated as anonymous
         // instead of being rejected, so that its application keeps working.
-        return identity.isAuthenticated() || operator || !(now.isOff() || now.isLogOnly())
+        return identity.isAuthenticated() || operator || !(now.isAccessControlOff() || now.isLogOnly())
                 ? identity
                 : AuthenticationResult.NONE;
     }
 
     @Override
     public boolean authorizesRoutes() {
-        return !table.isOff();
+        return !table.isAccessControlOff();
     }
 
     /**
@@ -220,7 +223,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     @Override
     public boolean isUserAllowed(String user) {
         AccessTable now = table;
-        return now.isOff() || now.isLogOnly() || now.isActive(user);
+        return now.isAccessControlOff() || now.isLogOnly() || now.isActive(user);
     }
 
     @Override
@@ -234,7 +237,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     @Override
-    public RemotingAuditLog audit() {
+    public RemotingAuditLog auditLog() {
         return missing.auditor()::recordRemoting;
     }
 
@@ -250,18 +253,18 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     private boolean allows(String user, Action action, String topic) {
         AccessTable now = table;
-        return now.isOff()
+        return now.isAccessControlOff()
                 ? settingsSynced.getAsBoolean()
                 : now.isLogOnly() || now.allows(user, AccessPermission.to(action, Resource.TOPIC, topic));
     }
 
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
-        if (openTo != OpenTo.EVERYBODY && caller.identity().isRemoteDenied()) {
+        if (openTo != OpenTo.EVERYBODY && caller.identity().isRemoteAccessDenied()) {
             return false;
         }
         AccessTable now = table;
-        if (now.isOff()) {
+        if (now.isAccessControlOff()) {
             return settingsSynced.getAsBoolean();
         }
         AccessPermission permission = AccessPermission.to(action, resource, name);
@@ -279,22 +282,22 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
 
     private BrokerError denial(Caller caller, List<AccessPermission> lacking) {
         AuthenticationResult identity = caller.identity();
-        if (identity.isRemoteDenied()) {
+        if (identity.isRemoteAccessDenied()) {
             return remoteDenial(identity).orElseThrow();
         }
         AccessTable now = table;
-        if (now.isOff()) {
+        if (now.isAccessControlOff()) {
             return notSyncedError();
         }
         if (!now.isActive(identity.user())) {
-            return unauthenticated(identity);
+            return unauthenticatedError(identity);
         }
         return new BrokerError(
                 ErrorCode.FORBIDDEN,
                 "user '" + identity.user() + "' lacks the permission to "
                         + lacking.stream().map(AccessPermission::toString).collect(Collectors.joining(", "))
                         + "; an operator grants it with 'argosy acl grant " + identity.user() + " "
-                        + lacking.get(0).toArguments()
+                        + lacking.get(0).toCliArguments()
                         + "'");
     }
 
@@ -305,27 +308,27 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                         + " broker log for the reason");
     }
 
-    private static BrokerError unauthenticated(AuthenticationResult identity) {
+    private static BrokerError unauthenticatedError(AuthenticationResult identity) {
         return new BrokerError(
                 ErrorCode.UNAUTHORIZED,
                 "this client needs a valid access key: "
                         + (identity.isAuthenticated()
                                 ? "user '" + identity.user() + "' was disabled or removed"
-                                : identity.problem()));
+                                : identity.failureReason()));
     }
 
     /** Returns an error unless the client may use the consumer group and the topics that it declares. */
-    public Optional<BrokerError> problem(ClientHeaders headers, String address, AccessClaim claim) {
+    public Optional<BrokerError> authorizationError(ClientHeaders headers, String address, AccessClaim claim) {
         AccessTable now = table;
         Optional<BrokerError> denied = remoteDenial(headers, this::identify);
-        if (denied.isPresent() || now.isOff()) {
+        if (denied.isPresent() || now.isAccessControlOff()) {
             return denied;
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<AccessPermission> wanted = new ArrayList<>();
         // Admin tools name a special consumer group when they only browse messages. Browsing needs no permission on
         // that group, although receiving messages or committing offsets does.
-        if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
+        if (!claim.group().isEmpty() && !ResourceNames.isToolConsumerGroup(claim.group())) {
             wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
         claim.readTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
@@ -347,10 +350,10 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * @param address the client's remote address
      * @return the error for the client, or empty if it is authorized
      */
-    public Optional<BrokerError> routeProblem(ClientHeaders headers, String address, String topic) {
+    public Optional<BrokerError> routeLookupError(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
         Optional<BrokerError> denied = remoteDenial(headers, this::identifyRelayed);
-        if (denied.isPresent() || now.isOff() || now.isLogOnly()) {
+        if (denied.isPresent() || now.isAccessControlOff() || now.isLogOnly()) {
             return denied;
         }
         Caller caller = new Session(headers.clientId(), identifyRelayed(headers), address);
@@ -370,7 +373,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return Optional.of(new BrokerError(
                 ErrorCode.FORBIDDEN,
                 "user '" + user + "' has no permission on " + read.resourceText() + "; an operator grants it with "
-                        + grant + write.toArguments() + "' to send, or with " + grant + read.toArguments()
+                        + grant + write.toCliArguments() + "' to send, or with " + grant + read.toCliArguments()
                         + "' to receive"));
     }
 
@@ -379,21 +382,21 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * disabled. Call this before allocating any state for the client.
      */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
-        if (identity.isRemoteDenied()) {
+        if (identity.isRemoteAccessDenied()) {
             return remoteDenial(identity);
         }
         AccessTable now = table;
-        if (now.isOff()) {
+        if (now.isAccessControlOff()) {
             return settingsSynced.getAsBoolean() ? Optional.empty() : Optional.of(notSyncedError());
         }
         return now.isLogOnly() || now.isActive(identity.user())
                 ? Optional.empty()
-                : Optional.of(unauthenticated(identity));
+                : Optional.of(unauthenticatedError(identity));
     }
 
     /** Returns whether access control is off and anonymous clients may connect from any machine. */
     public boolean ignoresAccessKeys() {
-        return table.isOff() && openTo == OpenTo.EVERYBODY;
+        return table.isAccessControlOff() && openTo == OpenTo.EVERYBODY;
     }
 
     /** Returns this replica's current users and permissions. */

@@ -23,7 +23,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Namespaces namespaces = Namespaces.NONE;
-    private volatile SeparateNamespaces toProto =
+    private volatile SeparateNamespaces namespacesProto =
             SeparateNamespaces.newBuilder().setNone(true).build();
 
     /** Loads the namespaces from the cluster settings, now and after every change. */
@@ -42,9 +42,10 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         }
         List<String> names = content.getNamespacesList();
         boolean accessOn = content.getAccess() == AccessMode.ACCESS_MODE_ON;
-        boolean changed =
-                toProto.getNone() || !names.equals(toProto.getNamesList()) || accessOn != toProto.getAccessOn();
-        toProto = SeparateNamespaces.newBuilder()
+        boolean changed = namespacesProto.getNone()
+                || !names.equals(namespacesProto.getNamesList())
+                || accessOn != namespacesProto.getAccessOn();
+        namespacesProto = SeparateNamespaces.newBuilder()
                 .setEra(settings.version().epoch())
                 .setVersion(settings.version().version())
                 .addAllNames(names)
@@ -74,7 +75,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
      * Returns the list of namespaces in the form that is sent to name servers. The message also says whether access
      * control is on, and whether this replica has any cluster settings yet.
      */
-    public SeparateNamespaces toProto() {
-        return toProto;
+    public SeparateNamespaces namespacesProto() {
+        return namespacesProto;
     }
 }

@@ -32,7 +32,7 @@ public final class ClusterSettingsConverter {
      * Converts the version stamp of the cluster settings without validating it. An empty stamp counts as older than
      * every valid one.
      */
-    public static SettingsVersion version(SettingsStamp stamp) {
+    public static SettingsVersion toVersion(SettingsStamp stamp) {
         ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_ID_BYTES);
         if (stamp.getClusterId().size() == CLUSTER_ID_BYTES) {
             stamp.getClusterId().copyTo(cluster);
@@ -47,17 +47,17 @@ public final class ClusterSettingsConverter {
      *
      * @param changed the value for {@link ReplaceClusterSettings#baseVersion}
      */
-    public static ReplaceClusterSettings command(long timestampMillis, long changed, SettingsTable table) {
+    public static ReplaceClusterSettings toCommand(long timestampMillis, long changed, SettingsTable table) {
         return new ReplaceClusterSettings(
                 timestampMillis,
                 changed,
-                version(table.getStamp()),
+                toVersion(table.getStamp()),
                 table.getContent().asReadOnlyByteBuffer());
     }
 
     public static SettingsStamp toProto(SettingsVersion version) {
         return SettingsStamp.newBuilder()
-                .setClusterId(DescribeClusterService.bytes(version.cluster()))
+                .setClusterId(DescribeClusterService.uuidToBytes(version.cluster()))
                 .setEra(version.epoch())
                 .setHome(version.ownerGroup())
                 .setVersion(version.version())

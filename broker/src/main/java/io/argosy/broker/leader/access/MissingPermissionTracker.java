@@ -78,7 +78,7 @@ public final class MissingPermissionTracker {
     private final Map<Key, MissingPermission> entries = new ConcurrentHashMap<>();
 
     /** The clients with unknown access keys, by host. */
-    private final Map<String, MissingPermission> unknownKeys = new ConcurrentHashMap<>();
+    private final Map<String, MissingPermission> unknownAccessKeyEntries = new ConcurrentHashMap<>();
 
     private final InstantSource clock;
     private final AccessAuditor auditor;
@@ -104,8 +104,8 @@ public final class MissingPermissionTracker {
      * Switches to a new table of users and permissions. A recorded missing permission is no longer listed once this
      * table grants it.
      */
-    void setTable(AccessTable now) {
-        if (table.isOff() && !now.isOff()) {
+    void setAccessTable(AccessTable now) {
+        if (table.isAccessControlOff() && !now.isAccessControlOff()) {
             reset();
         }
         table = now;
@@ -124,8 +124,8 @@ public final class MissingPermissionTracker {
     }
 
     private void add(Caller caller, AccessPermission wanted, boolean onlyRoute) {
-        var permission =
-                new AccessPermission(wanted.action(), wanted.resource(), truncate(wanted.name()), wanted.prefix());
+        var permission = new AccessPermission(
+                wanted.action(), wanted.resource(), truncate(wanted.name()), wanted.isPrefixMatch());
         MissingPermission use = new MissingPermission(
                 caller.identity(),
                 permission,
@@ -135,7 +135,7 @@ public final class MissingPermissionTracker {
                 1,
                 clock.millis());
         if (caller.identity().isUnknownKey()) {
-            if (!add(unknownKeys, ADDRESSES_MAX, HostPortFormat.host(caller.address()), use)) {
+            if (!add(unknownAccessKeyEntries, ADDRESSES_MAX, HostPortFormat.host(caller.address()), use)) {
                 log.debug("an unknown access key is not listed address={}", caller.address());
             }
         } else if (!add(entries, ENTRIES_MAX, new Key(caller.identity(), permission, onlyRoute), use)) {
@@ -166,8 +166,8 @@ public final class MissingPermissionTracker {
     public List<MissingPermission> list() {
         long from = clock.millis() - RETENTION.toMillis();
         entries.values().removeIf(permission -> permission.lastSeenMillis < from || isGranted(permission));
-        unknownKeys.values().removeIf(permission -> permission.lastSeenMillis < from);
-        return Stream.concat(entries.values().stream(), unknownKeys.values().stream())
+        unknownAccessKeyEntries.values().removeIf(permission -> permission.lastSeenMillis < from);
+        return Stream.concat(entries.values().stream(), unknownAccessKeyEntries.values().stream())
                 .sorted(Comparator.comparingLong(MissingPermission::count).reversed())
                 .toList();
     }
@@ -179,7 +179,7 @@ public final class MissingPermissionTracker {
                         .anyMatch(action -> table.allows(
                                 use.identity.user(),
                                 new AccessPermission(
-                                        action, permission.resource(), permission.name(), permission.prefix())))
+                                        action, permission.resource(), permission.name(), permission.isPrefixMatch())))
                 : table.allows(use.identity.user(), permission);
     }
 
@@ -199,7 +199,7 @@ public final class MissingPermissionTracker {
     /** Clears all records and restarts recording. */
     public void reset() {
         entries.clear();
-        unknownKeys.clear();
+        unknownAccessKeyEntries.clear();
         incomplete = false;
         sinceMillis = clock.millis();
     }

@@ -64,7 +64,7 @@ final class ArchiveSession {
     /** Runs the requests that read or append to the backup's journal, one at a time. */
     private final TaskSlot journalTask;
 
-    private final TaskSlot barrierTask;
+    private final TaskSlot leaderCheckTask;
     private final OverwriteCheck overwrites;
 
     private Phase phase;
@@ -77,7 +77,7 @@ final class ArchiveSession {
     private BackupProgress progress;
     private long journalAccessNanos;
     private Optional<ReplaceClusterSettings> archivedUsers = Optional.empty();
-    private Optional<String> divergence = Optional.empty();
+    private Optional<String> divergenceReason = Optional.empty();
 
     /**
      * During a planned switch to a standby cluster, the log index up to which entries must be backed up before the
@@ -94,7 +94,7 @@ final class ArchiveSession {
         this.starter = new TimelineStarter(context, initialState, this::onSealed);
         this.reporter = initialState.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
         this.journalTask = new TaskSlot(context);
-        this.barrierTask = new TaskSlot(context);
+        this.leaderCheckTask = new TaskSlot(context);
         this.overwrites = new OverwriteCheck(context);
         Phase first =
                 initialState.timeline().filter(starter::isOwnTimeline).isPresent() ? Phase.OPENING : Phase.CHOOSING;
@@ -117,7 +117,7 @@ final class ArchiveSession {
             case CHOOSING -> starter.advance();
             case OPENING -> openJournal();
             case CHECKING -> checkJournal();
-            case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
+            case ARCHIVING -> advanceArchiving(open.orElseThrow(), chunks.orElseThrow());
             case SEALED -> reporter.orElseThrow().reportIfDue(progress, true);
             case DIVERGED -> open.ifPresentOrElse(parts -> pollForSeal(parts.writer), this::pollForJournal);
             case LOST -> {}
@@ -144,7 +144,7 @@ final class ArchiveSession {
     /** Polls for a journal that the store did not have, for example because its directory was not mounted yet. */
     private void pollForJournal() {
         if (journalTask.isReady() && isJournalPollDue()) {
-            journalAccessNanos = context.nanos();
+            journalAccessNanos = context.nowNanos();
             openJournal();
         }
     }
@@ -183,14 +183,14 @@ final class ArchiveSession {
                     owner,
                     initialState.parent().orElseThrow().timeline(),
                     inheritedIndex,
-                    context.millis());
+                    context.nowMillis());
         } else {
-            writer = archive.openWriter(timeline.id(), owner, context.trimPosition(), context.millis());
+            writer = archive.openWriter(timeline.id(), owner, context.trimPosition(), context.nowMillis());
         }
         return () -> {
             open = Optional.of(new OpenJournal(
                     writer, new CheckpointUploader(context, writer), new BackupMaintenance(context, archive, writer)));
-            divergence = Optional.empty();
+            divergenceReason = Optional.empty();
             phase = Phase.CHECKING;
         };
     }
@@ -207,18 +207,21 @@ final class ArchiveSession {
             // this session ends as soon as the reset command is applied. If the session is still running after that,
             // the reset came from a copy of this broker group.
             afterLeaderCheck(committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
-        } else if (head.number() < progress.recordNumber()) {
-            onDiverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
+        } else if (head.recordNumber() < progress.recordNumber()) {
+            onDiverged("the journal ends at record " + head.recordNumber() + ", but record " + progress.recordNumber()
                     + " was written: the store has lost objects");
         } else {
             // Check that this broker group wrote the backup's journal. The journal was
             // read before the commit index is confirmed here, so its last log entry must not be above that index.
             afterLeaderCheck(committedIndex -> journalTask.run(
-                    "compare the journal with the log", () -> matchesLog(head.last(), committedIndex), matches -> {
+                    "compare the journal with the log",
+                    () -> matchesLog(head.lastPosition(), committedIndex),
+                    matches -> {
                         if (matches) {
                             resumeAfter(head);
                         } else {
-                            onDiverged("entry " + head.last().index() + " in the journal is not in this broker group's"
+                            onDiverged("entry " + head.lastPosition().index()
+                                    + " in the journal is not in this broker group's"
                                     + " log: a copy of its data directories writes to the same store, or the data"
                                     + " directories were replaced with older ones");
                         }
@@ -236,7 +239,7 @@ final class ArchiveSession {
      */
     private void pollForSeal(JournalWriter writer) {
         if (journalTask.isReady() && writer.head().seal().isEmpty() && isJournalPollDue()) {
-            journalAccessNanos = context.nanos();
+            journalAccessNanos = context.nowNanos();
             journalTask.run(
                     "read the journal",
                     () -> {
@@ -282,7 +285,7 @@ final class ArchiveSession {
             log.info(
                     "the backup continues timeline={} afterIndex={}",
                     head.timeline(),
-                    head.last().index());
+                    head.lastPosition().index());
         }
         updateJournalHead(head);
         restartChunks();
@@ -292,7 +295,7 @@ final class ArchiveSession {
 
     private void restartChunks() {
         chunks = Optional.of(new ChunkPipeline(
-                context, open.orElseThrow().writer, journalHead.orElseThrow().last()));
+                context, open.orElseThrow().writer, journalHead.orElseThrow().lastPosition()));
     }
 
     private void updateJournalHead(JournalHead head) {
@@ -300,9 +303,9 @@ final class ArchiveSession {
         Optional<LogPosition> newest =
                 head.checkpoints().stream().map(Checkpoint::position).reduce((older, newer) -> newer);
         progress = new BackupProgress(
-                head.number(),
-                head.last().index(),
-                head.last().timeMillis(),
+                head.recordNumber(),
+                head.lastPosition().index(),
+                head.lastPosition().timeMillis(),
                 newest.map(LogPosition::index).orElse(0L),
                 newest.map(LogPosition::timeMillis).orElse(0L),
                 head.restorablePeriods().stream()
@@ -329,11 +332,11 @@ final class ArchiveSession {
         if (phase != Phase.DIVERGED) {
             log.error("the backup has stopped: {}", problem);
         }
-        divergence = Optional.of(problem);
+        divergenceReason = Optional.of(problem);
         phase = Phase.DIVERGED;
     }
 
-    private void archive(OpenJournal parts, ChunkPipeline pipeline) {
+    private void advanceArchiving(OpenJournal parts, ChunkPipeline pipeline) {
         boolean handingOver = initialState.mode() == BackupState.Mode.HANDING_OVER;
         boolean urgent = handingOver || context.dependencies.blocksRetention().getAsBoolean();
         pipeline.startDueTasks(urgent);
@@ -351,9 +354,9 @@ final class ArchiveSession {
         reporter.orElseThrow().reportIfDue(progress, false);
         if (handingOver
                 && handOverIndex.isEmpty()
-                && barrierTask.isReady()
+                && leaderCheckTask.isReady()
                 && context.dependencies.fence().isDrained()) {
-            barrierTask.await(
+            leaderCheckTask.await(
                     "confirm the leadership",
                     context.confirmLeadership(),
                     index -> handOverIndex = OptionalLong.of(index));
@@ -373,48 +376,53 @@ final class ArchiveSession {
         OptionalLong cutoffMillis = parts.maintenance.takeExpiryCutoff();
         List<ChunkRef> uploaded = pipeline.committableChunks(urgent);
         if (cutoffMillis.isPresent()) {
-            commit("expire old objects", () -> writer.commitExpiry(cutoffMillis.getAsLong(), context.millis()), () -> {
-                parts.maintenance.onExpiryCommitted(cutoffMillis.getAsLong());
-                report.markChanged();
-            });
+            commitToJournal(
+                    "expire old objects",
+                    () -> writer.commitExpiry(cutoffMillis.getAsLong(), context.nowMillis()),
+                    () -> {
+                        parts.maintenance.onExpiryCommitted(cutoffMillis.getAsLong());
+                        report.markChanged();
+                    });
         } else if (users.isPresent() && !users.equals(archivedUsers)) {
-            long index = context.applied().index();
-            commit(
+            long index = context.appliedEnd().index();
+            commitToJournal(
                     "store the users",
-                    () -> writer.commitUsers(index, users.get().encode(), context.millis()),
+                    () -> writer.commitUserTable(index, users.get().encode(), context.nowMillis()),
                     () -> archivedUsers = users);
         } else if (needsHandOverMark() && isHandOverUploaded()) {
-            commit("mark the hand-over", () -> writer.commitHandOverMark(context.millis()), report::markChanged);
+            commitToJournal(
+                    "mark the hand-over", () -> writer.commitHandOverMark(context.nowMillis()), report::markChanged);
         } else if (initialState.mode() == BackupState.Mode.ON && handOverMark().isPresent()) {
             // An operator has lifted the fence while the store was unreachable.
-            commit(
+            commitToJournal(
                     "withdraw the hand-over mark",
-                    () -> writer.commitMarkWithdrawal(context.millis()),
+                    () -> writer.commitHandOverCancellation(context.nowMillis()),
                     report::markChanged);
         } else if (checkpoint.isPresent()) {
             // Try only once, so that a checkpoint that keeps failing cannot block the backup of log entries.
             parts.checkpoints.onFinished();
-            commit("commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.millis()), () -> {
-                parts.maintenance.requestExpiry();
-                report.markChanged();
-            });
+            commitToJournal(
+                    "commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.nowMillis()), () -> {
+                        parts.maintenance.requestExpiry();
+                        report.markChanged();
+                    });
         } else if (!uploaded.isEmpty()) {
-            commit("commit log entries", () -> writer.commitChunks(uploaded, context.millis()), () -> {
+            commitToJournal("commit log entries", () -> writer.commitChunks(uploaded, context.nowMillis()), () -> {
                 if (pipeline.removeCommitted(uploaded.size())) {
                     report.markChanged();
                 }
             });
         } else if (pipeline.isAtGap()) {
-            commit("record a gap", () -> writer.commitGap(context.trimPosition(), context.millis()), () -> {
+            commitToJournal("record a gap", () -> writer.commitGap(context.trimPosition(), context.nowMillis()), () -> {
                 restartChunks();
                 report.markChanged();
             });
         } else if (isJournalPollDue()) {
             // Poll the journal even with nothing to write, to notice if another cluster has taken over the backup.
             long number = progress.recordNumber();
-            commit(
+            commitToJournal(
                     "read the journal",
-                    () -> writer.refresh().number() == number ? CommitResult.COMMITTED : CommitResult.CONFLICT,
+                    () -> writer.refresh().recordNumber() == number ? CommitResult.COMMITTED : CommitResult.CONFLICT,
                     () -> {});
         }
     }
@@ -425,17 +433,18 @@ final class ArchiveSession {
      * @param done runs afterwards on the event loop. It is skipped if the journal has an unexpected new record, which
      *     this session must check first.
      */
-    private void commit(String what, Callable<CommitResult> request, Runnable done) {
+    private void commitToJournal(String what, Callable<CommitResult> request, Runnable done) {
         JournalWriter writer = open.orElseThrow().writer;
         long number = progress.recordNumber();
-        journalAccessNanos = context.nanos();
+        journalAccessNanos = context.nowNanos();
         journalTask.<Runnable>run(
                 what,
                 () -> {
                     try {
                         // If an earlier, failed request has loaded journal records that this session has not checked
                         // yet, report a conflict instead of running the request.
-                        CommitResult result = writer.head().number() == number ? request.call() : CommitResult.CONFLICT;
+                        CommitResult result =
+                                writer.head().recordNumber() == number ? request.call() : CommitResult.CONFLICT;
                         return () -> onCommitted(writer, result, done);
                     } catch (ExpiredTimelineException e) {
                         return this::onSealed;
@@ -457,7 +466,7 @@ final class ArchiveSession {
     }
 
     private void onVerified(String damage) {
-        progress = progress.verifiedAt(context.millis(), damage);
+        progress = progress.withVerificationResult(context.nowMillis(), damage);
         reporter.orElseThrow().markChanged();
     }
 
@@ -465,7 +474,7 @@ final class ArchiveSession {
         return handOverIndex.isPresent()
                 && progress.archivedIndex() >= handOverIndex.getAsLong()
                 && journalHead
-                        .filter(head -> head.isRestorable(head.last().index()))
+                        .filter(head -> head.isRestorable(head.lastPosition().index()))
                         .isPresent();
     }
 
@@ -484,7 +493,7 @@ final class ArchiveSession {
     }
 
     private BackupStatus currentStatus() {
-        Optional<String> stall = divergence
+        Optional<String> stall = divergenceReason
                 .or(starter::problem)
                 .or(journalTask::problem)
                 .or(() -> chunks.flatMap(ChunkPipeline::problem))

@@ -38,7 +38,7 @@ public final class Archiver implements AutoCloseable {
      * The components that the backup uses.
      *
      * @param blocksRetention whether retention would delete entries now if they were in the backup
-     * @param clockChecked whether this replica's clock has been compared with the other replicas' clocks
+     * @param clockSkewChecked whether this replica's clock has been compared with the other replicas' clocks
      */
     public record Dependencies(
             RaftNode raft,
@@ -50,7 +50,7 @@ public final class Archiver implements AutoCloseable {
             BooleanSupplier blocksRetention,
             BackupEnvironment environment,
             InstantSource clock,
-            BooleanSupplier clockChecked,
+            BooleanSupplier clockSkewChecked,
             LongSupplier nanoClock) {
 
         /** Opens the backup, such that any read of the seal of a take-over closes the fence at once. May block. */
@@ -84,7 +84,7 @@ public final class Archiver implements AutoCloseable {
     private final Dependencies dependencies;
     private final ScheduledTaskThread loop;
     private final BackupControl control;
-    private final AtomicLong errors = new AtomicLong();
+    private final AtomicLong errorCount = new AtomicLong();
 
     // The next two fields are written by the thread that applies Raft log entries.
     private volatile AppliedEnd applied = new AppliedEnd(0, 0);
@@ -190,13 +190,13 @@ public final class Archiver implements AutoCloseable {
             running.ifPresent(current -> current.session.startDueTasks());
         } catch (RuntimeException e) {
             // Do not stop the broker. A new backup session can resume from the object store and the replicated state.
-            errors.incrementAndGet();
+            errorCount.incrementAndGet();
             log.error("the backup failed unexpectedly, and starts again from its journal", e);
             endSession();
         }
         if (!tickScheduled && (running.isPresent() || desiredSession(observed).isPresent())) {
             tickScheduled = true;
-            var unused = loop.after(TICK_MILLIS, () -> {
+            var unused = loop.scheduleAfter(TICK_MILLIS, () -> {
                 tickScheduled = false;
                 runAndAdvance(() -> {});
             });
@@ -223,7 +223,7 @@ public final class Archiver implements AutoCloseable {
 
     private final class SessionOwner implements SessionContext.Owner {
         @Override
-        public AppliedEnd applied() {
+        public AppliedEnd appliedEnd() {
             return applied;
         }
 
@@ -234,7 +234,7 @@ public final class Archiver implements AutoCloseable {
 
         @Override
         public void countError() {
-            errors.incrementAndGet();
+            errorCount.incrementAndGet();
         }
     }
 
@@ -251,8 +251,8 @@ public final class Archiver implements AutoCloseable {
     }
 
     /** Returns the number of failed backup tasks since this process started. */
-    public long errors() {
-        return errors.get();
+    public long errorCount() {
+        return errorCount.get();
     }
 
     /** Returns a checker that tests the object store before the backup is enabled. */

@@ -77,7 +77,7 @@ public final class BackupControl {
         Change(Request request, Function<UUID, CompletableFuture<Optional<String>>> followerProbe) {
             this.request = request;
             this.followerProbe = followerProbe;
-            this.cancelTimeout = loop.after(
+            this.cancelTimeout = loop.scheduleAfter(
                     STORE_TIMEOUT.toMillis(),
                     () -> timeout.complete(Optional.of("the store or a replica did not respond within "
                             + STORE_TIMEOUT.toSeconds() + " s; check backup.url and the network, and try again")));
@@ -89,10 +89,10 @@ public final class BackupControl {
                     .proposer()
                     .confirmLeadership()
                     .handle((index, failure) -> failure == null)
-                    .thenComposeAsync(leading -> leading ? check() : notLeader(), loop::execute);
+                    .thenComposeAsync(leading -> leading ? checkPreconditions() : notLeader(), loop::execute);
         }
 
-        private CompletableFuture<Outcome<Optional<String>>> check() {
+        private CompletableFuture<Outcome<Optional<String>>> checkPreconditions() {
             Optional<String> obstacle = rejectionReason(
                             request.action, dependencies.fence().mode())
                     .or(() -> request.action == Action.HAND_OVER ? handOverBlocker() : Optional.empty());
@@ -100,16 +100,16 @@ public final class BackupControl {
                 return rejected(obstacle.get());
             }
             if (request.action != Action.ENABLE && request.action != Action.RESET) {
-                return withdrawHandOver();
+                return cancelHandOver();
             }
             UUID groupUuid = dependencies.raft().status().groupUuid().orElseThrow();
             return withTimeout(archiver.probe().probeAsLeader(groupUuid, followerProbe))
                     .thenCompose(problem -> problem.isPresent()
                             ? rejected("the backup store cannot be used: " + problem.get())
-                            : withdrawHandOver());
+                            : cancelHandOver());
         }
 
-        private CompletableFuture<Outcome<Optional<String>>> withdrawHandOver() {
+        private CompletableFuture<Outcome<Optional<String>>> cancelHandOver() {
             Mode mode = dependencies.fence().mode();
             if (!mode.isFenced() || (request.action != Action.RESET && request.action != Action.CANCEL_HAND_OVER)) {
                 return propose();
@@ -119,7 +119,7 @@ public final class BackupControl {
             CompletableFuture<Optional<String>> withdrawal = mode == Mode.TAKEN_OVER
                     ? completedFuture(Optional.of("another cluster has taken it over"))
                     : archiver.probe()
-                            .withdrawHandOver(dependencies.state().backup().current());
+                            .cancelHandOver(dependencies.state().backup().current());
             return withTimeout(withdrawal).thenCompose(problem -> {
                 if (dependencies.fence().mode() == Mode.TAKEN_OVER && mode != Mode.TAKEN_OVER) {
                     return rejected(takenOverText());

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
  * The store, files, threads and randomness that the backup uses. A server and the simulator provide different ones.
  *
  * @param checkpointDirectory a local directory for checkpoints during their upload; the backup may delete its contents
- * @param io runs tasks that block on the store or the disk; it needs {@link #IO_THREADS} threads for full speed
- * @param pause blocks an I/O thread for a moment, to leave the CPU to the threads that serve clients
+ * @param ioExecutor runs tasks that block on the store or the disk; it needs {@link #IO_THREADS} threads for full speed
+ * @param yieldCpu blocks an I/O thread for a moment, to leave the CPU to the threads that serve clients
  * @param recoveryEpoch the number of forced recoveries of the broker group
  * @param ids supplies random IDs
  */
@@ -22,8 +22,8 @@ public record BackupEnvironment(
         ArchiveOpener archive,
         Snapshotter snapshots,
         Path checkpointDirectory,
-        Executor io,
-        Runnable pause,
+        Executor ioExecutor,
+        Runnable yieldCpu,
         LongSupplier recoveryEpoch,
         Supplier<UUID> ids) {
 

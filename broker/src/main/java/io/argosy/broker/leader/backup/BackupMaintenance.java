@@ -35,12 +35,12 @@ final class BackupMaintenance {
      * The interval between verifications once the backup was found to be damaged. It is shorter than the normal
      * interval, so that the alert about the damage ends soon after a repair.
      */
-    private static final Duration VERIFY_AGAIN_INTERVAL = Duration.ofHours(1);
+    private static final Duration CORRUPT_BACKUP_VERIFY_INTERVAL = Duration.ofHours(1);
 
-    private static final Duration VERIFY_RETRY = Duration.ofMinutes(1);
-    private static final Duration START_CHECK_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration VERIFY_RETRY_DELAY = Duration.ofMinutes(1);
+    private static final Duration JOURNAL_START_CHECK_INTERVAL = Duration.ofMinutes(1);
     private static final int DELETIONS_PER_TASK = 1_000;
-    private static final int DAMAGE_CHARS_MAX = 1_000;
+    private static final int CORRUPTION_TEXT_CHARS_MAX = 1_000;
 
     private final SessionContext context;
     private final Archive archive;
@@ -50,7 +50,7 @@ final class BackupMaintenance {
     private final TaskSlot journalStartCheck;
     private final BackupScrubber scrubber;
 
-    private long startCheckedNanos;
+    private long journalStartCheckedNanos;
     private boolean expiryRequested;
 
     /**
@@ -69,7 +69,7 @@ final class BackupMaintenance {
         this.verification = new TaskSlot(context);
         this.journalStartCheck = new TaskSlot(context);
         this.scrubber = new BackupScrubber(context, writer);
-        this.startCheckedNanos = context.nanos();
+        this.journalStartCheckedNanos = context.nowNanos();
     }
 
     void requestExpiry() {
@@ -85,22 +85,24 @@ final class BackupMaintenance {
         if (isExpiring()) {
             return;
         }
-        if (expiryRequested && context.dependencies.clockChecked().getAsBoolean()) {
+        if (expiryRequested && context.dependencies.clockSkewChecked().getAsBoolean()) {
             expiryRequested = false;
             // Confirm leadership first. A deposed leader may not know that an operator has extended the backup's
             // retention, and would delete too much.
             expiryTask.await(
                     "confirm the leadership", context.confirmLeadership(), index -> cutoffMillis = currentCutoff());
         } else if (isVerificationDue(progress)) {
-            verifyStartedNanos = Optional.of(context.nanos());
+            verifyStartedNanos = Optional.of(context.nowNanos());
             verification.run(
-                    "verify the backup", () -> verify(progress.corruption()), damage -> report(damage, verified));
+                    "verify the backup",
+                    () -> verify(progress.corruption()),
+                    damage -> reportVerificationResult(damage, verified));
         } else if (!verification.isRunning()) {
             // The two never overlap, because a verification would clear damage that was found after its start. Known
             // damage is kept: a pass finds the newest object first, which is the last to expire.
             scrubber.scrubIfDue(damage -> {
                 if (progress.corruption().isEmpty()) {
-                    verified.accept(shorten(damage));
+                    verified.accept(truncateCorruptionText(damage));
                 }
             });
         }
@@ -108,18 +110,18 @@ final class BackupMaintenance {
 
     /** Returns the earliest time that must stay restorable, or empty if nothing may expire now. */
     private OptionalLong currentCutoff() {
-        long nowMillis = context.millis();
+        long nowMillis = context.nowMillis();
         if (context.state().isInGracePeriod(nowMillis)) {
             return OptionalLong.empty();
         }
         // The window ends an hour after the newest checkpoint that is an hour old. That is about now, unless the clocks
         // have jumped ahead or the backup was stopped. The skipped time then deletes nothing for an hour.
         long endMillis = writer.head().checkpoints().stream()
-                .mapToLong(checkpoint -> checkpoint.position().timeMillis() + UndoWindow.RETENTION.toMillis())
+                .mapToLong(checkpoint -> checkpoint.position().timeMillis() + UndoWindow.RETENTION_REDUCTION.toMillis())
                 .filter(millis -> millis <= nowMillis)
                 .max()
                 .orElse(nowMillis);
-        return OptionalLong.of(endMillis - context.state().window().toMillis());
+        return OptionalLong.of(endMillis - context.state().restoreWindow().toMillis());
     }
 
     /**
@@ -130,20 +132,20 @@ final class BackupMaintenance {
     void checkJournalStart(BackupProgress progress, Consumer<String> damaged) {
         if (progress.corruption().isEmpty()
                 && journalStartCheck.isReady()
-                && context.hasElapsed(startCheckedNanos, START_CHECK_INTERVAL)) {
-            startCheckedNanos = context.nanos();
+                && context.hasElapsed(journalStartCheckedNanos, JOURNAL_START_CHECK_INTERVAL)) {
+            journalStartCheckedNanos = context.nowNanos();
             journalStartCheck.run(
                     "read the oldest journal record",
                     writer::findMissingFirstRecord,
-                    lost -> lost.ifPresent(key -> report(key + " is missing", damaged)));
+                    lost -> lost.ifPresent(key -> reportVerificationResult(key + " is missing", damaged)));
         }
     }
 
-    private static String shorten(String damage) {
-        return damage.substring(0, Math.min(damage.length(), DAMAGE_CHARS_MAX));
+    private static String truncateCorruptionText(String damage) {
+        return damage.substring(0, Math.min(damage.length(), CORRUPTION_TEXT_CHARS_MAX));
     }
 
-    private static void report(String damage, Consumer<String> verified) {
+    private static void reportVerificationResult(String damage, Consumer<String> verified) {
         if (!damage.isEmpty()) {
             log.error("the backup is damaged; run 'argosy backup verify' for details: {}", damage);
         }
@@ -152,12 +154,12 @@ final class BackupMaintenance {
 
     private boolean isVerificationDue(BackupProgress progress) {
         long lastMillis = Math.max(progress.verifiedMillis(), context.state().sinceMillis());
-        Duration interval = progress.corruption().isEmpty() ? VERIFY_INTERVAL : VERIFY_AGAIN_INTERVAL;
+        Duration interval = progress.corruption().isEmpty() ? VERIFY_INTERVAL : CORRUPT_BACKUP_VERIFY_INTERVAL;
         return !verification.isRunning()
                 && !scrubber.isRunning()
-                && context.millis() - lastMillis >= interval.toMillis()
+                && context.nowMillis() - lastMillis >= interval.toMillis()
                 && (verification.problem().isEmpty()
-                        || context.hasElapsed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
+                        || context.hasElapsed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY_DELAY));
     }
 
     /**
@@ -172,15 +174,16 @@ final class BackupMaintenance {
                 throw new CancellationException("the backup session has ended");
             }
         };
-        List<VerificationReport.Problem> problems = archive.verifyForWriter(
+        List<VerificationReport.Problem> problems = archive.verifyTimelineWithInheritedObjects(
                         writer.head().timeline(),
-                        key -> knownDamage.contains(key) || scrubber.suspects(key),
+                        key -> knownDamage.contains(key) || scrubber.isSuspect(key),
                         untilClosed)
                 .problems();
         if (problems.isEmpty()) {
             return "";
         }
-        return shorten(problems.get(0).toString()) + (problems.size() > 1 ? ", and other objects are damaged too" : "");
+        return truncateCorruptionText(problems.get(0).toString())
+                + (problems.size() > 1 ? ", and other objects are damaged too" : "");
     }
 
     /**

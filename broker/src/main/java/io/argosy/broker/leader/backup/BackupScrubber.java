@@ -52,8 +52,8 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
         this.context = context;
         this.writer = writer;
         this.slot = new TaskSlot(context);
-        this.nextStepNanos = context.nanos();
-        this.lastSaveNanos = context.nanos();
+        this.nextStepNanos = context.nowNanos();
+        this.lastSaveNanos = context.nowNanos();
     }
 
     /**
@@ -65,7 +65,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
         long rate = context.environment.config().scrubBytesPerSecond();
         if (rate == 0
                 || !slot.isReady()
-                || context.millis() - context.state().sinceMillis() < FIRST_PASS_DELAY.toMillis()) {
+                || context.nowMillis() - context.state().sinceMillis() < FIRST_PASS_DELAY.toMillis()) {
             return;
         }
         if (scrubber.isEmpty()) {
@@ -79,7 +79,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
         if (dirty
                 && context.hasElapsed(lastSaveNanos, SAVE_INTERVAL)
                 && context.dependencies.state().features().isOn(Feature.SALVAGE)) {
-            lastSaveNanos = context.nanos();
+            lastSaveNanos = context.nowNanos();
             slot.run(
                     "save the position of the scrub",
                     () -> {
@@ -87,10 +87,10 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
                         return true;
                     },
                     saved -> dirty = false);
-        } else if (open.isDue(context.millis()) && context.nanos() - nextStepNanos >= 0) {
-            slot.run("scrub the backup", () -> open.scrubNext(context.millis()), step -> {
+        } else if (open.isDue(context.nowMillis()) && context.nowNanos() - nextStepNanos >= 0) {
+            slot.run("scrub the backup", () -> open.scrubNext(context.nowMillis()), step -> {
                 dirty = true;
-                nextStepNanos += Math.max(0, context.nanos() - BURST_NANOS - nextStepNanos)
+                nextStepNanos += Math.max(0, context.nowNanos() - BURST_NANOS - nextStepNanos)
                         + (long) (1e9 * Math.max(STEP_BYTES_MIN, step.bytes()) / rate);
                 step.damage().ifPresent(damage -> onCorruption(damage, step.repaired(), damaged));
             });
@@ -111,7 +111,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
     }
 
     /** Returns whether this leader has failed to repair the object. Callable from any thread. */
-    boolean suspects(String key) {
+    boolean isSuspect(String key) {
         return suspectKeys.contains(key);
     }
 
@@ -128,7 +128,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
     public Optional<ChunkBuilder> entries(ChunkRef chunk) {
         try {
             return Optional.of(new ChunkReader(context)
-                    .read(chunk.previous(), chunk.last().index(), false)
+                    .read(chunk.previousPosition(), chunk.lastPosition().index(), false)
                     .entries());
         } catch (TrimmedException | CorruptEntryException e) {
             log.info("the log lacks the entries of a damaged backup object reason={}", e.getMessage());
@@ -138,7 +138,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
 
     /** Runs on the I/O executor. */
     @Override
-    public Optional<ByteBuffer> users() {
+    public Optional<ByteBuffer> userTable() {
         return context.dependencies.state().settings().current().map(ReplaceClusterSettings::encode);
     }
 }

@@ -34,7 +34,7 @@ record BackupStatus(
      * A backup has a gap if retention deleted log entries before they were uploaded. The gap is reported as a health
      * issue for this long after the backup has become restorable again.
      */
-    private static final Duration GAP_REPORTED_FOR = Duration.ofDays(1);
+    private static final Duration GAP_REPORTING_PERIOD = Duration.ofDays(1);
 
     /**
      * Builds the backup status that the admin API returns.
@@ -55,7 +55,7 @@ record BackupStatus(
                 .setState(own.state(state))
                 .setUrl(config.url().orElse(""))
                 .setEncrypted(config.keyFile().isPresent())
-                .setWindowMillis(state.window().toMillis())
+                .setWindowMillis(state.restoreWindow().toMillis())
                 .setTimeline(state.timeline()
                         .map(timeline -> timeline.id().toString())
                         .orElse(""))
@@ -81,7 +81,7 @@ record BackupStatus(
                     .setFromMillis(gap.fromMillis())
                     .setUntilMillis(gap.untilMillis())
                     .setDeletedMillis(gap.deletedMillis())
-                    .setRecent(gap.isOpen() || nowMillis - gap.untilMillis() < GAP_REPORTED_FOR.toMillis()));
+                    .setRecent(gap.isOpen() || nowMillis - gap.untilMillis() < GAP_REPORTING_PERIOD.toMillis()));
         }
         return info.build();
     }

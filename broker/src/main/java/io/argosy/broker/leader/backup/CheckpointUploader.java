@@ -54,7 +54,7 @@ final class CheckpointUploader {
         }
         if (pending.isEmpty()) {
             if (mayStart && isDue(progress)) {
-                lastCheckpointNanos = Optional.of(context.nanos());
+                lastCheckpointNanos = Optional.of(context.nowNanos());
                 // A checkpoint is uploaded in pieces, and pieces that are already in the object store are normally
                 // skipped. If the backup is known to be damaged, upload all pieces again, because any of them may be
                 // affected.
@@ -76,8 +76,8 @@ final class CheckpointUploader {
         boolean missing = progress.checkpointIndex() == 0
                 || gaps.stream().anyMatch(gap -> gap.isOpen() && gap.lastIndex() >= progress.checkpointIndex());
         Duration interval = context.environment.config().checkpointInterval();
-        return context.applied().index() > progress.checkpointIndex()
-                && (missing || context.millis() - progress.checkpointMillis() >= interval.toMillis())
+        return context.appliedEnd().index() > progress.checkpointIndex()
+                && (missing || context.nowMillis() - progress.checkpointMillis() >= interval.toMillis())
                 && lastCheckpointNanos
                         .map(nanos -> context.hasElapsed(nanos, missing ? RETRY_DELAY : interval))
                         .orElse(true);
@@ -135,7 +135,7 @@ final class CheckpointUploader {
 
     /** Deletes the local files of a checkpoint that will not be uploaded any further. */
     void abandon() {
-        pending.ifPresent(checkpoint -> context.environment.io().execute(() -> delete(checkpoint.directory)));
+        pending.ifPresent(checkpoint -> context.environment.ioExecutor().execute(() -> delete(checkpoint.directory)));
     }
 
     /** Deletes a file, or a directory with its contents. A failure is only logged, because it costs only disk space. */

@@ -48,8 +48,8 @@ final class ChunkPipeline {
      * and afterwards only a reference to the stored object.
      */
     private final class Chunk {
-        final TaskSlot upload = new TaskSlot(context);
-        final long sinceMillis = unreadSinceMillis;
+        final TaskSlot uploadTask = new TaskSlot(context);
+        final long pendingSinceMillis = unreadSinceMillis;
         final long logBytes;
         final boolean onlyProgressEntries;
         Optional<Contents> entries;
@@ -65,7 +65,7 @@ final class ChunkPipeline {
     private final SessionContext context;
     private final JournalWriter writer;
     private final ChunkReader source;
-    private final TaskSlot reader;
+    private final TaskSlot readTask;
     private final Deque<Chunk> chunks = new ArrayDeque<>();
 
     private LogPosition lastRead;
@@ -95,12 +95,12 @@ final class ChunkPipeline {
         this.context = context;
         this.writer = writer;
         this.source = new ChunkReader(context);
-        this.reader = new TaskSlot(context);
+        this.readTask = new TaskSlot(context);
         this.lastRead = last;
-        this.lastCommitNanos = context.nanos() - COMMIT_INTERVAL.toNanos();
-        this.readBytes = context.applied().bytes()
+        this.lastCommitNanos = context.nowNanos() - COMMIT_INTERVAL.toNanos();
+        this.readBytes = context.appliedEnd().bytes()
                 - estimateBytesAfter(context.dependencies.raft().status(), last.index());
-        this.unreadSinceMillis = last.index() < context.applied().index() ? last.timeMillis() : 0;
+        this.unreadSinceMillis = last.index() < context.appliedEnd().index() ? last.timeMillis() : 0;
     }
 
     /** Estimates the size of the applied entries after an index from the average size of an entry. */
@@ -116,13 +116,13 @@ final class ChunkPipeline {
      * @param urgent whether to upload new entries without waiting for {@code backup.interval}, and without pauses
      */
     void startDueTasks(boolean urgent) {
-        AppliedEnd end = context.applied();
+        AppliedEnd end = context.appliedEnd();
         boolean hasBacklog = end.bytes() - readBytes >= CHUNK_BYTES;
-        Runnable pause = urgent || hasBacklog ? () -> {} : context.environment.pause();
+        Runnable pause = urgent || hasBacklog ? () -> {} : context.environment.yieldCpu();
         for (Chunk chunk : chunks) {
-            if (chunk.entries.isPresent() && chunk.upload.isReady()) {
+            if (chunk.entries.isPresent() && chunk.uploadTask.isReady()) {
                 Contents contents = chunk.entries.get();
-                chunk.upload.run(
+                chunk.uploadTask.run(
                         "upload log entries", () -> writer.upload(contents.entries(), context.term, pause), stored -> {
                             source.release(contents);
                             chunk.entries = Optional.empty();
@@ -134,7 +134,7 @@ final class ChunkPipeline {
             return;
         }
         if (unreadSinceMillis == 0) {
-            unreadSinceMillis = context.millis();
+            unreadSinceMillis = context.nowMillis();
         }
         boolean due = urgent
                 || catchingUp
@@ -143,32 +143,32 @@ final class ChunkPipeline {
                         lastReadNanos, context.environment.config().interval());
         boolean hasRoom = chunks.size() < UNCOMMITTED_MAX
                 && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;
-        if (due && hasRoom && !isBehindTrim() && reader.isReady() && context.mayUpload()) {
+        if (due && hasRoom && !isNextEntryTrimmed() && readTask.isReady() && context.mayUpload()) {
             readChunk(end, hasBacklog);
         }
     }
 
     private void readChunk(AppliedEnd end, boolean hasBacklog) {
         LogPosition previous = lastRead;
-        long startMillis = context.millis();
-        lastReadNanos = context.nanos();
+        long startMillis = context.nowMillis();
+        lastReadNanos = context.nowNanos();
         String what = "read log entry " + (previous.index() + 1);
-        reader.run(what, () -> source.read(previous, end.index(), hasBacklog), contents -> {
+        readTask.run(what, () -> source.read(previous, end.index(), hasBacklog), contents -> {
             chunks.add(new Chunk(contents));
             context.chargeUpload(contents.logBytes());
-            lastRead = contents.entries().last();
+            lastRead = contents.entries().lastPosition();
             if (lastRead.index() < end.index()) {
                 readBytes += contents.logBytes();
                 unreadSinceMillis = lastRead.timeMillis();
             } else {
                 catchingUp = false;
                 readBytes = end.bytes();
-                unreadSinceMillis = context.applied().index() > end.index() ? startMillis : 0;
+                unreadSinceMillis = context.appliedEnd().index() > end.index() ? startMillis : 0;
             }
         });
     }
 
-    private boolean isBehindTrim() {
+    private boolean isNextEntryTrimmed() {
         return lastRead.index() < context.trimIndex();
     }
 
@@ -177,7 +177,7 @@ final class ChunkPipeline {
      * has deleted the next entry to upload, and all earlier entries are backed up.
      */
     boolean isAtGap() {
-        return isBehindTrim() && chunks.isEmpty() && !reader.isRunning();
+        return isNextEntryTrimmed() && chunks.isEmpty() && !readTask.isRunning();
     }
 
     /**
@@ -208,7 +208,7 @@ final class ChunkPipeline {
      * @return false if they contain only the backup's own progress reports
      */
     boolean removeCommitted(int count) {
-        lastCommitNanos = context.nanos();
+        lastCommitNanos = context.nowNanos();
         boolean onlyProgress = true;
         for (int i = 0; i < count; i++) {
             onlyProgress &= chunks.removeFirst().onlyProgressEntries;
@@ -218,16 +218,16 @@ final class ChunkPipeline {
 
     /** Returns the commit time of the oldest log entry that is not backed up yet; 0 if there is none. */
     long pendingSinceMillis() {
-        return chunks.isEmpty() ? unreadSinceMillis : chunks.getFirst().sinceMillis;
+        return chunks.isEmpty() ? unreadSinceMillis : chunks.getFirst().pendingSinceMillis;
     }
 
     long pendingBytes() {
-        return Math.max(0, context.applied().bytes() - readBytes)
+        return Math.max(0, context.appliedEnd().bytes() - readBytes)
                 + chunks.stream().mapToLong(chunk -> chunk.logBytes).sum();
     }
 
     Optional<String> problem() {
-        return Stream.concat(chunks.stream().map(chunk -> chunk.upload), Stream.of(reader))
+        return Stream.concat(chunks.stream().map(chunk -> chunk.uploadTask), Stream.of(readTask))
                 .flatMap(slot -> slot.problem().stream())
                 .findFirst();
     }

@@ -20,7 +20,7 @@ final class OverwriteCheck {
     OverwriteCheck(SessionContext context) {
         this.context = context;
         this.slot = new TaskSlot(context);
-        this.lastSuccessNanos = context.nanos() - INTERVAL.toNanos();
+        this.lastSuccessNanos = context.nowNanos() - INTERVAL.toNanos();
     }
 
     /** @param timeline names the test object, so that failed checks leave at most one behind */
@@ -30,9 +30,9 @@ final class OverwriteCheck {
                     "use the store",
                     () -> {
                         Archive archive = context.dependencies.openArchive();
-                        archive.writeProbe(timeline);
-                        archive.deleteProbe(timeline);
-                        return context.nanos();
+                        archive.writeProbeObject(timeline);
+                        archive.deleteProbeObject(timeline);
+                        return context.nowNanos();
                     },
                     nanos -> lastSuccessNanos = nanos);
         }

@@ -18,19 +18,19 @@ final class ProgressReporter {
     private final SessionContext context;
     private final UUID timeline;
     private final TaskSlot slot;
-    private long changes;
-    private long reportedChanges;
+    private long changeCount;
+    private long reportedChangeCount;
     private long lastReportNanos;
 
     ProgressReporter(SessionContext context, UUID timeline) {
         this.context = context;
         this.timeline = timeline;
         this.slot = new TaskSlot(context);
-        this.lastReportNanos = context.nanos();
+        this.lastReportNanos = context.nowNanos();
     }
 
     void markChanged() {
-        changes++;
+        changeCount++;
     }
 
     /**
@@ -39,14 +39,15 @@ final class ProgressReporter {
      * @param takenOver whether another cluster has taken over the backup, so that this broker group must reject clients
      */
     void reportIfDue(BackupProgress progress, boolean takenOver) {
-        if (slot.isReady() && (changes > reportedChanges || context.hasElapsed(lastReportNanos, HEARTBEAT_INTERVAL))) {
-            long reporting = changes;
+        if (slot.isReady()
+                && (changeCount > reportedChangeCount || context.hasElapsed(lastReportNanos, HEARTBEAT_INTERVAL))) {
+            long reporting = changeCount;
             slot.await(
                     "replicate the progress",
-                    context.propose(new RecordBackupProgress(context.millis(), timeline, takenOver, progress)),
+                    context.propose(new RecordBackupProgress(context.nowMillis(), timeline, takenOver, progress)),
                     state -> {
-                        reportedChanges = reporting;
-                        lastReportNanos = context.nanos();
+                        reportedChangeCount = reporting;
+                        lastReportNanos = context.nowNanos();
                     });
         }
     }

@@ -29,7 +29,7 @@ final class SessionContext {
 
     /** The services that the {@link Archiver} provides to the backup session that it runs. */
     interface Owner {
-        AppliedEnd applied();
+        AppliedEnd appliedEnd();
 
         /**
          * Runs the action on the backup's event loop, and then starts any backup tasks that are due. Callable from any
@@ -54,22 +54,22 @@ final class SessionContext {
         this.environment = dependencies.environment();
         this.owner = owner;
         this.term = term;
-        this.nextWarningNanos = nanos();
-        this.nextUploadNanos = nanos();
+        this.nextWarningNanos = nowNanos();
+        this.nextUploadNanos = nowNanos();
     }
 
     /** Callable from any thread. */
-    long nanos() {
+    long nowNanos() {
         return dependencies.nanoClock().getAsLong();
     }
 
     /** Callable from any thread. */
-    long millis() {
+    long nowMillis() {
         return dependencies.clock().millis();
     }
 
     boolean hasElapsed(long sinceNanos, Duration time) {
-        return nanos() - sinceNanos >= time.toNanos();
+        return nowNanos() - sinceNanos >= time.toNanos();
     }
 
     /** Callable from any thread. */
@@ -82,8 +82,8 @@ final class SessionContext {
         return dependencies.state().queues().trimIndex();
     }
 
-    AppliedEnd applied() {
-        return owner.applied();
+    AppliedEnd appliedEnd() {
+        return owner.appliedEnd();
     }
 
     /**
@@ -123,7 +123,7 @@ final class SessionContext {
 
     /** Returns whether {@code backup.bytesPerSecond} allows another upload now. */
     boolean mayUpload() {
-        return nanos() - nextUploadNanos >= 0;
+        return nowNanos() - nextUploadNanos >= 0;
     }
 
     void chargeUpload(long bytes) {
@@ -131,7 +131,7 @@ final class SessionContext {
         if (rate > 0) {
             // Carry over up to one second of unused upload allowance. Uploads start only at periodic checks, so without
             // this the actual rate would stay below the configured limit.
-            long earliestNanos = nanos() - Duration.ofSeconds(1).toNanos();
+            long earliestNanos = nowNanos() - Duration.ofSeconds(1).toNanos();
             long fromNanos = nextUploadNanos - earliestNanos < 0 ? earliestNanos : nextUploadNanos;
             nextUploadNanos = fromNanos + (long) (1e9 * bytes / rate);
         }
@@ -146,10 +146,10 @@ final class SessionContext {
         });
     }
 
-    void failed(String problem, Throwable cause) {
+    void recordFailure(String problem, Throwable cause) {
         owner.countError();
-        if (nanos() - nextWarningNanos >= 0) {
-            nextWarningNanos = nanos() + WARNING_INTERVAL_NANOS;
+        if (nowNanos() - nextWarningNanos >= 0) {
+            nextWarningNanos = nowNanos() + WARNING_INTERVAL_NANOS;
             log.warn("backup: {}; retrying", problem);
             log.debug("the cause of the backup failure", cause);
         }

@@ -38,14 +38,14 @@ public final class StoreProbe {
     public CompletableFuture<Optional<String>> probeAsLeader(
             UUID groupUuid, Function<UUID, CompletableFuture<Optional<String>>> others) {
         UUID probe = environment.ids().get();
-        return attempt(() -> {
+        return runCheckAsync(() -> {
                     Archive archive = dependencies.openArchive();
-                    archive.writeProbe(probe);
+                    archive.writeProbeObject(probe);
                     return foreignBackupProblem(archive, groupUuid);
                 })
                 .thenCompose(own -> own.isPresent() ? CompletableFuture.completedFuture(own) : others.apply(probe))
-                .thenCompose(problem -> attempt(() -> {
-                            dependencies.openArchive().deleteProbe(probe);
+                .thenCompose(problem -> runCheckAsync(() -> {
+                            dependencies.openArchive().deleteProbeObject(probe);
                             return Optional.empty();
                         })
                         .thenApply(deletion -> problem.or(() -> deletion)));
@@ -71,14 +71,14 @@ public final class StoreProbe {
      * Withdraws the hand-over mark from the current timeline. Success proves that no cluster has taken over, and that
      * no promotion that expects the mark can succeed.
      */
-    CompletableFuture<Optional<String>> withdrawHandOver(BackupState state) {
-        return attempt(() -> {
+    CompletableFuture<Optional<String>> cancelHandOver(BackupState state) {
+        return runCheckAsync(() -> {
             Archive archive = dependencies.openArchive();
             Optional<Timeline> timeline = state.timeline().isEmpty()
                     ? Optional.empty()
                     : archive.timeline(state.timeline().get().id());
             if (timeline.isEmpty()
-                    || timeline.get().head().number() < state.progress().recordNumber()) {
+                    || timeline.get().head().recordNumber() < state.progress().recordNumber()) {
                 return Optional.of("the store lacks that timeline or its newest records; check backup.url");
             }
             JournalHead head = timeline.get().head();
@@ -95,21 +95,21 @@ public final class StoreProbe {
      * wrote, and can write and delete an object of its own.
      */
     public CompletableFuture<Optional<String>> probeAsFollower(UUID leaderProbe) {
-        return attempt(() -> {
+        return runCheckAsync(() -> {
             Archive archive = dependencies.openArchive();
-            if (!archive.hasProbe(leaderProbe)) {
+            if (!archive.hasProbeObject(leaderProbe)) {
                 return Optional.of("the object that the leader wrote is not in "
                         + environment.config().url().orElse("its store")
                         + ". All replicas need the same bucket, or the same shared directory");
             }
             UUID own = environment.ids().get();
-            archive.writeProbe(own);
-            archive.deleteProbe(own);
+            archive.writeProbeObject(own);
+            archive.deleteProbeObject(own);
             return Optional.empty();
         });
     }
 
-    private CompletableFuture<Optional<String>> attempt(Callable<Optional<String>> check) {
+    private CompletableFuture<Optional<String>> runCheckAsync(Callable<Optional<String>> check) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
@@ -118,6 +118,6 @@ public final class StoreProbe {
                         return Optional.of(TaskSlot.describe(e));
                     }
                 },
-                environment.io());
+                environment.ioExecutor());
     }
 }

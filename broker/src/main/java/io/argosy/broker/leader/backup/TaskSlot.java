@@ -30,7 +30,7 @@ final class TaskSlot {
     }
 
     boolean isReady() {
-        return !running && (problem.isEmpty() || context.nanos() - lastFailureNanos >= backoffNanos);
+        return !running && (problem.isEmpty() || context.nowNanos() - lastFailureNanos >= backoffNanos);
     }
 
     boolean isRunning() {
@@ -50,7 +50,7 @@ final class TaskSlot {
     <T> void run(String what, Callable<T> work, Consumer<T> done) {
         CompletableFuture<T> result = new CompletableFuture<>();
         await(what, result, done);
-        context.environment.io().execute(() -> {
+        context.environment.ioExecutor().execute(() -> {
             if (context.isClosed()) {
                 return;
             }
@@ -74,9 +74,9 @@ final class TaskSlot {
             }
             backoffNanos =
                     problem.isEmpty() ? BACKOFF_MIN.toNanos() : Math.min(2 * backoffNanos, BACKOFF_MAX.toNanos());
-            lastFailureNanos = context.nanos();
+            lastFailureNanos = context.nowNanos();
             problem = Optional.of("cannot " + what + ": " + describe(failure));
-            context.failed(problem.get(), failure);
+            context.recordFailure(problem.get(), failure);
         }));
     }
 

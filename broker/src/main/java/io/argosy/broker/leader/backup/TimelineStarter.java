@@ -6,7 +6,7 @@ import io.argosy.archive.JournalHead;
 import io.argosy.archive.Seal;
 import io.argosy.archive.Timeline;
 import io.argosy.broker.state.backup.BackupState;
-import io.argosy.broker.state.backup.BackupState.Fork;
+import io.argosy.broker.state.backup.BackupState.TimelineFork;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class TimelineStarter {
                 && lastPollNanos
                         .map(nanos -> context.hasElapsed(nanos, DISABLED_POLL_INTERVAL))
                         .orElse(true)) {
-            lastPollNanos = Optional.of(context.nanos());
+            lastPollNanos = Optional.of(context.nowNanos());
             slot.run("look for a take-over", this::detectTakeOver, found -> {
                 if (found) {
                     onTakenOver.run();
@@ -116,7 +116,7 @@ final class TimelineStarter {
     private Runnable sealAll(List<JournalHead> earlier) throws IOException {
         Archive archive = context.dependencies.openArchive();
         boolean recovered = state.timeline().isPresent();
-        Seal seal = new Seal(recovered ? Seal.Reason.RECOVERY : Seal.Reason.RESET, groupUuid, context.millis());
+        Seal seal = new Seal(recovered ? Seal.Reason.RECOVERY : Seal.Reason.RESET, groupUuid, context.nowMillis());
         for (JournalHead head : earlier) {
             // A timeline accepts one seal only. Either this seal makes a simultaneous take-over fail, or the take-over
             // came first and fences this broker group.
@@ -124,7 +124,7 @@ final class TimelineStarter {
                 return onTakenOver;
             }
         }
-        Optional<Fork> fork = state.nextFork().filter(Fork::usable);
+        Optional<TimelineFork> fork = state.nextFork().filter(TimelineFork::usable);
         Optional<JournalHead> parent;
         try {
             parent = fork.isEmpty()
@@ -145,7 +145,7 @@ final class TimelineStarter {
                     "the broker group was recovered, so its backup continues in a new timeline. The previous timeline"
                             + " may hold entries that the recovery lost previous={} previousLastIndex={} forkIndex={}",
                     head.timeline(),
-                    head.last().index(),
+                    head.lastPosition().index(),
                     fork.orElseThrow().index());
         }
         long inheritedIndex = parent.filter(head -> head.seal().isPresent()
@@ -159,7 +159,7 @@ final class TimelineStarter {
         BackupTimeline timeline = new BackupTimeline(context.environment.ids().get(), groupUuid, recoveryEpoch);
         slot.await(
                 "replicate the new timeline",
-                context.propose(new BeginBackupTimeline(context.millis(), timeline, inheritedIndex)),
+                context.propose(new BeginBackupTimeline(context.nowMillis(), timeline, inheritedIndex)),
                 next -> {});
     }
 

@@ -45,11 +45,14 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
     public void claim(List<ConsumedMessage> inputs, CallContext context, Consumer<Claim> callback) {
         Map<Source, List<ReceiptHandle>> byPlace = new LinkedHashMap<>();
         try {
-            ConsumeValidator.clientId(context);
+            ConsumeValidator.requireClientId(context);
             for (ConsumedMessage input : inputs) {
                 Source source = new Source(
-                        consumeService.dependencies().topicAccess().group(context, input.group()),
-                        consumeService.dependencies().topicAccess().get(context, Use.SETTLE, input.topic()));
+                        consumeService.dependencies().topicAccess().authorizeGroup(context, input.group()),
+                        consumeService
+                                .dependencies()
+                                .topicAccess()
+                                .requireAuthorizedTopic(context, Use.ACKNOWLEDGE, input.topic()));
                 byPlace.computeIfAbsent(source, each -> new ArrayList<>())
                         .add(ReceiptHandle.decode(input.receiptHandle(), consumeService.brokerGroup())
                                 .orElseThrow(() -> new BrokerError(
@@ -117,7 +120,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
         // Wait until the extended leases are committed, because the log entry of the atomic send will refer to them.
         consumeService.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
-                callback.accept(new Claim.Held(leases, () -> markAcked(held)));
+                callback.accept(new Claim.ClaimedLeases(leases, () -> markAcked(held)));
             } else if (outcome.isBusy()) {
                 callback.accept(new Claim.Rejected(BrokerError.retryLater("the log accepts no entries now")));
             } else {

@@ -36,8 +36,8 @@ final class BacklogReadThrottle {
     static final int PAUSE_FACTOR_MAX = 30;
 
     private final DoubleSupplier cpuLoad;
-    private final LongSupplier newMessages;
-    private final LongSupplier readers;
+    private final LongSupplier newMessageCount;
+    private final LongSupplier backlogReaderCount;
     private final LongSupplier nanoClock;
     private final LongAdder backlogReadCount = new LongAdder();
 
@@ -49,17 +49,20 @@ final class BacklogReadThrottle {
 
     /**
      * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
-     * @param newMessages the total number of published messages
-     * @param readers the current number of backlog readers
+     * @param newMessageCount the total number of published messages
+     * @param backlogReaderCount the current number of backlog readers
      */
     BacklogReadThrottle(
-            DoubleSupplier cpuLoad, LongSupplier newMessages, LongSupplier readers, LongSupplier nanoClock) {
+            DoubleSupplier cpuLoad,
+            LongSupplier newMessageCount,
+            LongSupplier backlogReaderCount,
+            LongSupplier nanoClock) {
         this.cpuLoad = cpuLoad;
-        this.newMessages = newMessages;
-        this.readers = readers;
+        this.newMessageCount = newMessageCount;
+        this.backlogReaderCount = backlogReaderCount;
         this.nanoClock = nanoClock;
         this.windowStartNanos = nanoClock.getAsLong();
-        this.lastNewMessageCount = newMessages.getAsLong();
+        this.lastNewMessageCount = newMessageCount.getAsLong();
     }
 
     /** Counts backlog messages that were sent to a reader. */
@@ -72,20 +75,20 @@ final class BacklogReadThrottle {
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - windowStartNanos >= WINDOW_NANOS) {
             windowStartNanos = nowNanos;
-            recompute();
+            recomputePauseFactor();
         }
         return Math.min(WINDOW_NANOS / 2, (long) (workNanos * pauseFactor));
     }
 
-    private void recompute() {
-        long newNow = newMessages.getAsLong();
+    private void recomputePauseFactor() {
+        long newNow = newMessageCount.getAsLong();
         long oldNow = backlogReadCount.sum();
         long came = newNow - lastNewMessageCount;
         long left = oldNow - lastBacklogReadCount;
         lastNewMessageCount = newNow;
         lastBacklogReadCount = oldNow;
         double load = cpuLoad.getAsDouble();
-        double wanted = came == 0 || left < CATCH_UP_RATIO_MIN * came * readers.getAsLong()
+        double wanted = came == 0 || left < CATCH_UP_RATIO_MIN * came * backlogReaderCount.getAsLong()
                 ? 0
                 : PAUSE_FACTOR_MAX * Math.max(0, load - CPU_LOAD_THRESHOLD) / (1 - CPU_LOAD_THRESHOLD);
         // Smooth the pause-to-work ratio by averaging it with its previous value. Otherwise the throttle would

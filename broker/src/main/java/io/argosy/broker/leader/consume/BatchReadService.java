@@ -84,7 +84,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         LongSupplier diskSessions = () ->
                 sessions.stream().filter(session -> session.lastReadFromDisk).count();
         throttle = new BacklogReadThrottle(cpuLoad, state.queues()::appendedCount, diskSessions, nanoClock);
-        state.queues().onAdvance(waiters);
+        state.queues().addAppendListener(waiters);
         state.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
                 submit(tailWorkers, () -> waiters.wakeTopics(this::isDeleted));
@@ -101,7 +101,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
     @Override
     public Optional<String> groupOf(Caller caller) {
-        return clients.groupOf(caller.client());
+        return clients.groupOf(caller.uniqueClientKey());
     }
 
     @Override
@@ -150,21 +150,23 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
         @Override
         public Cursor open(Caller caller, QueueName queue, String clientTopic, long offset) {
-            TopicView topic = consumeService.dependencies().topicAccess().get(caller, Use.READ, queue.topic());
+            TopicView topic =
+                    consumeService.dependencies().topicAccess().requireAuthorizedTopic(caller, Use.READ, queue.topic());
             if (!topic.hasQueue(queue.queueId())) {
                 throw new BrokerError(
                         ErrorCode.BAD_REQUEST,
                         "topic " + clientTopic + " has no queue " + Integer.toUnsignedString(queue.queueId())
                                 + ", it has " + topic.queueCount());
             }
-            ClientPosition position = consumeService.offsetGuard().reader(caller, topic, queue.queueId(), false);
+            ClientPosition position =
+                    consumeService.offsetGuard().clientPosition(caller, topic, queue.queueId(), false);
             return new QueueCursor(
                     BatchReadService.this,
                     this,
                     topic.topicId(),
                     queue.queueId(),
                     clientTopic,
-                    ConsumeValidator.offset(offset),
+                    ConsumeValidator.validateOffset(offset),
                     position);
         }
 
@@ -223,7 +225,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         private Optional<Result> load(List<ConsecutiveMessageRange> ranges, int bytesMax, Sink sink, Bounds bounds) {
             var disk = new FetchDiskReader(
                     ranges, reader.entryCache, indexes -> reader.log.readScattered(indexes, READ_BUFFER.get()));
-            var saved = new SavedRowCursor(reader.state.saved(), topicId, queueId, ranges, bytesMax);
+            var saved = new SavedRowCursor(reader.state.savedMessages(), topicId, queueId, ranges, bytesMax);
             boolean neededDisk = false;
             int count = 0;
             int bytes = 0;

@@ -77,14 +77,14 @@ import java.util.function.LongFunction;
  */
 public final class ConsumeService implements AutoCloseable, DeadLetterOperations {
 
-    private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAINTENANCE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * The dependencies of {@link ConsumeService}.
      *
      * @param brokerGroup the name of this broker group
      * @param workers a small thread pool for encoding messages and for tasks that may block on the state store
-     * @param responseBytes the limit on memory held by responses, shared with all other client reads
+     * @param responseBudget the limit on memory held by responses, shared with all other client reads
      * @param memory the limit on memory for tracking in-flight messages and backlogs while this replica is the leader
      * @param retainsFilters whether the feature level allows consumers' filters to be replicated
      * @param supportsUserNames whether the feature level allows log entries to contain a client's user name
@@ -99,9 +99,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             ClientLiveness liveness,
             String brokerGroup,
             Executor workers,
-            ByteBudget responseBytes,
+            ByteBudget responseBudget,
             LeaderMemoryBudget memory,
-            RetryFeatures attempts,
+            RetryFeatures retryFeatures,
             BooleanSupplier retainsFilters,
             BooleanSupplier supportsUserNames,
             InstantSource clock) {}
@@ -112,16 +112,16 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param limitsAttempts whether the number of delivery attempts is limited, which requires that all replicas support
      *     dead-letter queues
      * @param recordsFailures whether log entries may include the reason for a negative acknowledgement
-     * @param backoff whether delivery to a consumer group may be slowed down when all its messages fail, which requires
+     * @param supportsBackoff whether delivery to a consumer group may be slowed down when all its messages fail, which requires
      *     that operators can disable this behavior
-     * @param ackTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
+     * @param supportsAckTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
      * @param dlqRetention the retention period of dead-letter topics
      */
     public record RetryFeatures(
             BooleanSupplier limitsAttempts,
             BooleanSupplier recordsFailures,
-            BooleanSupplier backoff,
-            BooleanSupplier ackTimeouts,
+            BooleanSupplier supportsBackoff,
+            BooleanSupplier supportsAckTimeouts,
             Duration dlqRetention) {}
 
     private final Dependencies dependencies;
@@ -155,7 +155,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * the user plus the client ID. The user is omitted while the cluster's feature level does not support it.
      */
     String leaseHolder(Caller caller) {
-        return dependencies.supportsUserNames().getAsBoolean() ? caller.client() : caller.clientId();
+        return dependencies.supportsUserNames().getAsBoolean() ? caller.uniqueClientKey() : caller.clientId();
     }
 
     ConsumeService(Dependencies dependencies, ConsumeConfig config, QueueMessageSource queueMessages, EventLoop loop) {
@@ -166,13 +166,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
         this.loop = loop;
         this.replicator = new ProgressReplicator(dependencies.proposer(), loop, dependencies.clock());
-        RetryFeatures retry = dependencies.attempts();
+        RetryFeatures retry = dependencies.retryFeatures();
         this.policies = new DeliverySettingsResolver(
                 dependencies.groupTable(),
                 retry.limitsAttempts(),
                 dependencies.retainsFilters(),
-                retry.backoff(),
-                retry.ackTimeouts());
+                retry.supportsBackoff(),
+                retry.supportsAckTimeouts());
 
         this.leases = new LeaseContext(
                 dependencies.raft(),
@@ -190,20 +190,20 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 dependencies.topics(),
                 dependencies.proposer(),
                 dependencies.liveness());
-        this.term = new LeaderSubscriptions(leases, this::failed);
+        this.term = new LeaderSubscriptions(leases, this::onAttemptsExhausted);
         this.deadLetters = new DeadLetterMover(leases, term, retry.dlqRetention());
 
         this.pulls = new PullService(this);
         this.receiveService = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
         term.onEnd(pulls::onTermEnded);
         LeadershipView leadership = dependencies.leadership();
-        replicator.onLost(() -> term.restart(leadership.view()));
+        replicator.onCommitUncertain(() -> term.restart(leadership.view()));
         loop.onIterationEnd(() -> {
             term.flushReadIndex();
             replicator.flush();
         });
         leadership.onChange(() -> loop.execute(() -> term.onLeadershipChanged(leadership.view())));
-        dependencies.liveness().onGone(clientId -> loop.execute(() -> releaseLeases(clientId)));
+        dependencies.liveness().onDeparted(clientId -> loop.execute(() -> releaseLeases(clientId)));
         dependencies.liveness().onDisconnected(clientId -> loop.execute(() -> term.onDisconnected(clientId)));
         dependencies.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
@@ -215,7 +215,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
         loop.execute(() -> {
             term.onLeadershipChanged(leadership.view());
-            sweep();
+            runPeriodicMaintenance();
         });
     }
 
@@ -229,7 +229,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             Dependencies dependencies, ConsumeConfig config, QueueIndex index, QueueReader reader, EventLoop loop) {
         ConsumeService consumeService =
                 new ConsumeService(dependencies, config, QueueMessageSource.of(index, reader), loop);
-        index.onAdvance(consumeService::onAppended);
+        index.addAppendListener(consumeService::onAppended);
         loop.start();
         return consumeService;
     }
@@ -445,7 +445,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             term.onGroupDeleted(group);
             replicator.onCommit(outcome -> {
                 if (outcome.isDone()) {
-                    proposeReplacement(group, command.apply(term.nextNonce()), callback);
+                    proposeGroupDeleteOrRestore(group, command.apply(term.nextNonce()), callback);
                 } else {
                     callback.accept(outcome);
                 }
@@ -477,7 +477,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             replicator.onCommit(stored -> {
                 if (!stored.isDone()) {
                     callback.accept(stored);
-                    term.resumeOnceStored(key, stored);
+                    term.resumeAfterCommit(key, stored);
                 } else if (term.isSuspended(key)) {
                     proposeOffsetDeletion(key, callback);
                 } else {
@@ -539,7 +539,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                         .topic(key.topicId())
                         .filter(TopicView::isFifo)
                         .isPresent();
-        Map<Integer, QueueProgress> before = dependencies.groupTable().copyOf(key.group(), key.topicId());
+        Map<Integer, QueueProgress> before = dependencies.groupTable().copyProgress(key.group(), key.topicId());
         boolean received = before.values().stream().anyMatch(QueueProgress::opened);
         offsets.forEach((queueId, offset) -> {
             OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
@@ -548,15 +548,16 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             if (known == null && !received) {
                 changes = plan.initialChanges(!before.isEmpty());
             } else if (known != null && inOrder) {
-                changes = plan.changes(known, nowMillis());
+                changes = plan.changesForFifoQueue(known, nowMillis());
             } else {
-                changes = List.of(plan.change());
+                changes = List.of(plan.toSingleChange());
             }
-            changes.forEach(change -> replicator.now(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
+            changes.forEach(change ->
+                    replicator.enqueueUrgently(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
         });
         replicator.onCommit(sought -> {
             callback.accept(sought);
-            term.resumeOnceStored(key, sought);
+            term.resumeAfterCommit(key, sought);
         });
     }
 
@@ -591,7 +592,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param deleted the affected queues of each consumer group, each with the first offset that retention keeps
      * @param full tests whether the log has no space for dead-letter messages
      */
-    public void deadLetterExpiring(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
+    public void deadLetterExpiringMessages(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
         if (deleted.isEmpty() || !policies.limitsAttempts()) {
             then.run();
             return;
@@ -623,7 +624,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         term.executeAsLeader(() -> replicator.onCommit(outcome -> onWorker.run()), onWorker);
     }
 
-    private void proposeReplacement(String group, Command command, Consumer<Outcome<?>> callback) {
+    private void proposeGroupDeleteOrRestore(String group, Command command, Consumer<Outcome<?>> callback) {
         Consumer<Outcome<?>> onOutcome = outcome -> {
             // A consumer that arrived during replication may have reloaded the deleted group's offsets.
             term.onGroupDeleted(group);
@@ -638,7 +639,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Turns on the notifications that wake up waiting consumers when new messages arrive. They are off until first
      * needed, so every request handler must call this before it reads a queue.
      */
-    void watchQueues() {
+    void enableAppendNotifications() {
         hasHadConsumers = true;
     }
 
@@ -672,7 +673,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** Rejects the request and returns true if too many progress updates await replication. Event loop only. */
     boolean rejectIfOverloaded(PendingRequest completion) {
-        if (!replicator.overloaded()) {
+        if (!replicator.isOverloaded()) {
             return false;
         }
         completion.reject(ProgressReplicator.overloadError());
@@ -734,19 +735,20 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     /** Creates the memory reservation for one response, which is charged to the caller's user. */
     ResponseMemoryReservation responseMemory(Caller caller) {
         return new ResponseMemoryReservation(
-                dependencies.responseBytes().forUser(caller.identity().user()));
+                dependencies.responseBudget().forUser(caller.identity().user()));
     }
 
     // ---- on the event loop ----
 
-    private void failed(ActiveSubscription subscription, GroupQueueKey queue, long offset, Lease lease, String reason) {
+    private void onAttemptsExhausted(
+            ActiveSubscription subscription, GroupQueueKey queue, long offset, Lease lease, String reason) {
         deadLetters.add(new DeadLetterMover.MoveRequest(
-                subscription, queue, offset, lease, reason, DeadLetterMover.MoveMode.THERE, problem -> {}));
+                subscription, queue, offset, lease, reason, DeadLetterMover.MoveMode.TO_DLQ_WITH_RETRY, problem -> {}));
     }
 
     private void releaseLeases(String clientId) {
         long now = nowMillis();
-        long visibleAtMillis = now + ConsumeConfig.RELEASE_DELAY.toMillis();
+        long visibleAtMillis = now + ConsumeConfig.DEPARTED_CONSUMER_REDELIVERY_DELAY.toMillis();
         term.consumers().onDisconnected(clientId);
         for (ActiveSubscription subscription : List.copyOf(term.subscriptions())) {
             subscription.subscription.leases.adjustForClockJump(now);
@@ -760,7 +762,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Those messages are normally released as soon as the consumer leaves. This method covers consumers that left
      * before this replica became the leader.
      */
-    private void sweep() {
+    private void runPeriodicMaintenance() {
         Set<String> clients = new TreeSet<>();
         term.subscriptions()
                 .forEach(subscription -> clients.addAll(subscription.subscription.leases.autoRenewingClients()));
@@ -772,7 +774,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         term.consumers().evictDisconnected();
         term.confirmOldLeases();
         term.refreshBackoffs();
-        loop.scheduleAt(loop.nanoTime() + SWEEP_NANOS, this::sweep);
+        loop.scheduleAt(loop.nanoTime() + MAINTENANCE_INTERVAL_NANOS, this::runPeriodicMaintenance);
     }
 
     private void dropDeletedTopics() {

@@ -18,7 +18,7 @@ final class ConsumeValidator {
 
     private ConsumeValidator() {}
 
-    static int queueId(TopicView topic, QueueName queue) {
+    static int validateQueueId(TopicView topic, QueueName queue) {
         if (queue.queueId() < 0 || queue.queueId() >= topic.queueCount()) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST,
@@ -27,25 +27,25 @@ final class ConsumeValidator {
         return queue.queueId();
     }
 
-    static long offset(long offset) {
+    static long validateOffset(long offset) {
         if (offset < 0) {
             throw new BrokerError(ErrorCode.ILLEGAL_OFFSET, "offset " + offset + " is negative");
         }
         return offset;
     }
 
-    static void clientId(CallContext context) {
+    static void requireClientId(CallContext context) {
         if (context.clientId().isBlank()) {
             throw new BrokerError(ErrorCode.CLIENT_ID_REQUIRED, "header x-mq-client-id is required");
         }
     }
 
-    static int batchSize(int asked) {
-        return Math.max(1, Math.min(asked, ReadLimits.MESSAGES_MAX));
+    static int clampBatchSize(int requested) {
+        return Math.max(1, Math.min(requested, ReadLimits.MESSAGES_MAX));
     }
 
-    static long invisibleMillis(Duration asked, long min) {
-        long millis = asked.toMillis();
+    static long validateInvisibleMillis(Duration requested, long min) {
+        long millis = requested.toMillis();
         // Keep the first words of these error texts. They are the same as in RocketMQ's server, and applications match
         // on them.
         if (millis < min) {
@@ -70,7 +70,7 @@ final class ConsumeValidator {
         long pollMaxMillis = ReadLimits.WAIT_MAX.toMillis();
 
         long pollNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(waitMax.toMillis(), pollMaxMillis)));
-        long leftNanos = context.deadlineNanos() - nowNanos - ConsumeConfig.RESPONSE_MARGIN.toNanos();
+        long leftNanos = context.deadlineNanos() - nowNanos - ConsumeConfig.RESPONSE_DEADLINE_MARGIN.toNanos();
         return nowNanos + Math.max(0, Math.min(pollNanos - context.waitedNanos(), leftNanos));
     }
 }

@@ -31,51 +31,51 @@ import org.slf4j.LoggerFactory;
 public final class ConsumerGroupExpiry {
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupExpiry.class);
-    private static final long CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * A consumer group's last observed activity.
      *
-     * @param changes how often its stored state has changed so far
-     * @param nanos when that state last changed, or when the consumer group last had a client
+     * @param stateChangeCount how often its stored state has changed so far
+     * @param atNanos when that state last changed, or when the consumer group last had a client
      */
-    private record LastActivity(long changes, long nanos) {}
+    private record LastActivity(long stateChangeCount, long atNanos) {}
 
     private final Duration expiry;
     private final ConsumerGroupTable groups;
-    private final BooleanSupplier active;
-    private final Function<String, List<String>> clients;
+    private final BooleanSupplier expiryEnabled;
+    private final Function<String, List<String>> clientsOfGroup;
     private final Consumer<String> groupDeleter;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
     private final Map<String, LastActivity> lastActivity = new HashMap<>();
     private final Set<String> expiredGroups = ConcurrentHashMap.newKeySet();
     private long lastCheckNanos;
-    private long notActiveNanos;
+    private long lastDisabledNanos;
 
     /**
      * @param expiry the inactivity period; zero disables expiry
-     * @param active whether this replica is the leader and the feature level allows consumer groups to be deleted
-     * @param clients returns the live clients of a consumer group
+     * @param expiryEnabled whether this replica is the leader and the feature level allows consumer groups to be deleted
+     * @param clientsOfGroup returns the live clients of a consumer group
      * @param groupDeleter deletes a consumer group
      */
     public ConsumerGroupExpiry(
             Duration expiry,
             ConsumerGroupTable groups,
-            BooleanSupplier active,
-            Function<String, List<String>> clients,
+            BooleanSupplier expiryEnabled,
+            Function<String, List<String>> clientsOfGroup,
             Consumer<String> groupDeleter,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.expiry = expiry;
         this.groups = groups;
-        this.active = active;
-        this.clients = clients;
+        this.expiryEnabled = expiryEnabled;
+        this.clientsOfGroup = clientsOfGroup;
         this.groupDeleter = groupDeleter;
         this.clock = clock;
         this.nanoClock = nanoClock;
-        this.lastCheckNanos = nanoClock.getAsLong() - CHECK_NANOS;
-        this.notActiveNanos = nanoClock.getAsLong();
+        this.lastCheckNanos = nanoClock.getAsLong() - CHECK_INTERVAL_NANOS;
+        this.lastDisabledNanos = nanoClock.getAsLong();
     }
 
     /** Returns whether the consumer group has been inactive for the configured expiry period. Thread-safe. */
@@ -89,18 +89,18 @@ public final class ConsumerGroupExpiry {
      */
     public void check() {
         long now = nanoClock.getAsLong();
-        if (!active.getAsBoolean()) {
-            notActiveNanos = now;
+        if (!expiryEnabled.getAsBoolean()) {
+            lastDisabledNanos = now;
             expiredGroups.clear();
         }
-        if (expiry.isZero() || now - lastCheckNanos < CHECK_NANOS) {
+        if (expiry.isZero() || now - lastCheckNanos < CHECK_INTERVAL_NANOS) {
             return;
         }
         lastCheckNanos = now;
         // A new leader needs some time (ClientRegistry.NEW_LEADER_GRACE) to learn which clients are connected to other
         // replicas.
         // Until then, do not expire any consumer group, because an active group could look idle.
-        boolean knowsClients = now - notActiveNanos >= ClientRegistry.NEW_LEADER_GRACE.toNanos();
+        boolean knowsClients = now - lastDisabledNanos >= ClientRegistry.NEW_LEADER_GRACE.toNanos();
         // Exclude the internal consumer groups that track redrives (re-publishing of dead-letter messages). They must
         // never expire, because their offsets record which messages were already redriven.
         List<String> names = groups.groups().stream()
@@ -109,12 +109,14 @@ public final class ConsumerGroupExpiry {
         lastActivity.keySet().retainAll(names);
         expiredGroups.retainAll(names);
         for (String group : names) {
-            long changes = groups.changes(group);
+            long changes = groups.progressChangeCount(group);
             LastActivity last = lastActivity.get(group);
-            if (last == null || last.changes != changes || !clients.apply(group).isEmpty()) {
+            if (last == null
+                    || last.stateChangeCount != changes
+                    || !clientsOfGroup.apply(group).isEmpty()) {
                 lastActivity.put(group, new LastActivity(changes, now));
                 expiredGroups.remove(group);
-            } else if (knowsClients && now - last.nanos >= expiry.toNanos()) {
+            } else if (knowsClients && now - last.atNanos >= expiry.toNanos()) {
                 expire(group);
             }
         }

@@ -32,7 +32,7 @@ public final class ConsumerMetadataReplicator {
     private final ConsumerMetadataTable records;
     private final CommandProposer proposer;
     private final LeadershipView leadership;
-    private final BooleanSupplier featureOn;
+    private final BooleanSupplier featureEnabled;
     private final Executor workers;
     private final InstantSource clock;
 
@@ -49,13 +49,13 @@ public final class ConsumerMetadataReplicator {
             ConsumerMetadataTable records,
             CommandProposer proposer,
             LeadershipView leadership,
-            BooleanSupplier featureOn,
+            BooleanSupplier featureEnabled,
             Executor workers,
             InstantSource clock) {
         this.records = records;
         this.proposer = proposer;
         this.leadership = leadership;
-        this.featureOn = featureOn;
+        this.featureEnabled = featureEnabled;
         this.workers = workers;
         this.clock = clock;
     }
@@ -65,7 +65,7 @@ public final class ConsumerMetadataReplicator {
      * next leader change.
      */
     boolean isEnabled() {
-        return featureOn.getAsBoolean();
+        return featureEnabled.getAsBoolean();
     }
 
     public long term() {

@@ -24,16 +24,16 @@ final class FetchDiskReader {
      * limit bounds the disk reads per response. It also ensures that those entries fit into the cache, so that fetches
      * of the other queues find them there.
      */
-    static final int SHARED_RUNS_MAX = 128;
+    static final int MULTI_QUEUE_RANGES_MAX = 128;
 
     private final List<ConsecutiveMessageRange> ranges;
     private final LogIndexLruCache<LogEntry> cache;
     private final Function<long[], List<LogEntry>> log;
 
     private List<LogEntry> lastReadEntries = List.of();
-    private int nextInLastRead;
+    private int lastReadEntriesCursor;
     private boolean bufferInUse;
-    private int sharedRangeCount;
+    private int multiQueueRangeCount;
 
     /**
      * @param log reads log entries by index: always the first requested entry, and as many further ones as fit into the
@@ -53,7 +53,7 @@ final class FetchDiskReader {
      * once. It takes about 8 MiB, because the leader limits these entries to 32 KiB of batches.
      */
     static LogIndexLruCache<LogEntry> newCache() {
-        return new LogIndexLruCache<>(2 * SHARED_RUNS_MAX, entry -> 1);
+        return new LogIndexLruCache<>(2 * MULTI_QUEUE_RANGES_MAX, entry -> 1);
     }
 
     /**
@@ -70,11 +70,11 @@ final class FetchDiskReader {
             bufferInUse = true;
             return entry;
         }
-        if (++sharedRangeCount > SHARED_RUNS_MAX) {
+        if (++multiQueueRangeCount > MULTI_QUEUE_RANGES_MAX) {
             return Optional.empty();
         }
         return cache.get(range.logIndex()).or(() -> {
-            Optional<LogEntry> copy = load(position).map(LogEntry::detached);
+            Optional<LogEntry> copy = load(position).map(LogEntry::withUnsharedPayload);
             copy.ifPresent(entry -> cache.put(entry.index(), entry));
             return copy;
         });
@@ -82,9 +82,9 @@ final class FetchDiskReader {
 
     private Optional<LogEntry> load(int position) {
         long logIndex = ranges.get(position).logIndex();
-        for (; nextInLastRead < lastReadEntries.size(); nextInLastRead++) {
-            if (lastReadEntries.get(nextInLastRead).index() == logIndex) {
-                return Optional.of(lastReadEntries.get(nextInLastRead));
+        for (; lastReadEntriesCursor < lastReadEntries.size(); lastReadEntriesCursor++) {
+            if (lastReadEntries.get(lastReadEntriesCursor).index() == logIndex) {
+                return Optional.of(lastReadEntries.get(lastReadEntriesCursor));
             }
         }
         if (bufferInUse) {
@@ -98,7 +98,7 @@ final class FetchDiskReader {
             }
             return Optional.empty(); // The next request starts at the corrupt entry, and gets the error.
         }
-        nextInLastRead = 0;
+        lastReadEntriesCursor = 0;
         return Optional.of(lastReadEntries.get(0));
     }
 
@@ -110,9 +110,9 @@ final class FetchDiskReader {
         long[] indexes = new long[ranges.size() - position];
         indexes[0] = ranges.get(position).logIndex();
         int count = 1;
-        int shared = sharedRangeCount;
+        int shared = multiQueueRangeCount;
         for (ConsecutiveMessageRange range : ranges.subList(position + 1, ranges.size())) {
-            if (range.isMultiQueue() && ++shared > SHARED_RUNS_MAX) {
+            if (range.isMultiQueue() && ++shared > MULTI_QUEUE_RANGES_MAX) {
                 break;
             }
             if (indexes[count - 1] != range.logIndex()) {

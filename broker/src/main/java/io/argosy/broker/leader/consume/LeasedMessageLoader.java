@@ -20,15 +20,15 @@ final class LeasedMessageLoader {
      * 5.1.2) discard a whole response if one message in it exceeds 4 MiB. The other messages in that response would be
      * discarded too. The 1 KiB margin covers the metadata that the broker adds to a message.
      */
-    private static final int SHARED_BYTES_MAX = (4 << 20) - 1024;
+    private static final int BATCHABLE_MESSAGE_BYTES_MAX = (4 << 20) - 1024;
 
     private final QueueMessageSource queueMessages;
     private final int topicId;
     private final LeasedBatch batch;
     private final ResponseMemoryReservation memory;
-    private final List<List<StoredMessage>> loaded = new ArrayList<>();
+    private final List<List<StoredMessage>> loadedMessages = new ArrayList<>();
     private long bytes;
-    private boolean foundNoMemory;
+    private boolean memoryExhausted;
 
     LeasedMessageLoader(
             QueueMessageSource queueMessages, int topicId, LeasedBatch batch, ResponseMemoryReservation memory) {
@@ -43,16 +43,16 @@ final class LeasedMessageLoader {
      * index of the range in the {@link LeasedBatch}.
      */
     List<StoredMessage> messages(int slice) {
-        return slice < loaded.size() ? loaded.get(slice) : List.of();
+        return slice < loadedMessages.size() ? loadedMessages.get(slice) : List.of();
     }
 
-    Stream<StoredMessage> all() {
-        return loaded.stream().flatMap(List::stream);
+    Stream<StoredMessage> allMessages() {
+        return loadedMessages.stream().flatMap(List::stream);
     }
 
     /** Returns whether loading stopped because response memory could not be reserved even for the first message. */
-    boolean foundNoMemory() {
-        return foundNoMemory;
+    boolean memoryExhausted() {
+        return memoryExhausted;
     }
 
     /**
@@ -60,7 +60,7 @@ final class LeasedMessageLoader {
      * when the response is full.
      */
     CompletableFuture<LeasedMessageLoader> load() {
-        int next = loaded.size();
+        int next = loadedMessages.size();
         if (next == batch.ranges().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
             return CompletableFuture.completedFuture(this);
         }
@@ -76,18 +76,18 @@ final class LeasedMessageLoader {
                     List<StoredMessage> own = messages.stream()
                             .filter(message -> message.offset() < slice.firstOffset() + slice.count())
                             .toList();
-                    boolean first = loaded.stream().allMatch(List::isEmpty);
+                    boolean first = loadedMessages.stream().allMatch(List::isEmpty);
                     List<StoredMessage> together = batchablePrefix(own, first);
                     long bytesNow = bytes
                             + together.stream()
                                     .mapToLong(message -> message.bytes().remaining())
                                     .sum();
                     if (!memory.growTo(bytesNow)) {
-                        foundNoMemory = first;
+                        memoryExhausted = first;
                         return CompletableFuture.completedFuture(this);
                     }
                     bytes = bytesNow;
-                    loaded.add(together);
+                    loadedMessages.add(together);
                     if (together.size() < own.size() || together.stream().anyMatch(LeasedMessageLoader::isOversized)) {
                         return CompletableFuture.completedFuture(this);
                     }
@@ -96,7 +96,7 @@ final class LeasedMessageLoader {
     }
 
     private static boolean isOversized(StoredMessage message) {
-        return message.bytes().remaining() > SHARED_BYTES_MAX;
+        return message.bytes().remaining() > BATCHABLE_MESSAGE_BYTES_MAX;
     }
 
     /**

@@ -34,12 +34,12 @@ final class MissingTopicWaiters {
     private static final class WaitingReceive {
 
         final String topic;
-        final ByteBudget slots;
+        final ByteBudget longPollSlots;
         final Runnable retry;
         Optional<EventLoop.Timer> timeout = Optional.empty();
 
-        WaitingReceive(String topic, ByteBudget slots, Runnable retry) {
-            this.slots = slots;
+        WaitingReceive(String topic, ByteBudget longPollSlots, Runnable retry) {
+            this.longPollSlots = longPollSlots;
             this.topic = topic;
             this.retry = retry;
         }
@@ -107,7 +107,7 @@ final class MissingTopicWaiters {
     private void removeWaiter(WaitingReceive wait) {
         Set<WaitingReceive> others = waiting.get(wait.topic);
         if (others != null && others.remove(wait)) {
-            wait.slots.release(1);
+            wait.longPollSlots.release(1);
             wait.timeout.ifPresent(EventLoop.Timer::cancel);
             if (others.isEmpty()) {
                 waiting.remove(wait.topic);

@@ -34,21 +34,21 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
      * An offset reset may skip messages that consumers are still processing. This is the maximum number of them that
      * stay marked as in flight (leased). Their leases must fit in the same log entry as the reset.
      */
-    static final int SKIPPED_MAX = 8192;
+    static final int SKIPPED_LEASES_MAX = 8192;
 
     /**
      * An offset reset may skip a message that a consumer is still processing. The message stays marked as in flight
      * only if it is at most this many offsets before the new position. The distance is limited because the state store
      * needs one bit for each offset in between.
      */
-    static final long SPAN_MAX = 1 << 26;
+    static final long OFFSET_SPAN_MAX = 1 << 26;
 
     /**
      * Returns the offset reset as a single change of consumer progress. This suffices if the topic is not FIFO, or if
      * no message of the queue is being processed.
      */
-    ProgressChange change() {
-        return changeTo(offset);
+    ProgressChange toSingleChange() {
+        return changeToOffset(offset);
     }
 
     /**
@@ -60,10 +60,10 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
      */
     List<ProgressChange> initialChanges(boolean pulled) {
         ProgressChange commit = new ProgressChange.PullCommitted(offset);
-        return pulled ? List.of(commit, change()) : List.of(change(), commit);
+        return pulled ? List.of(commit, toSingleChange()) : List.of(toSingleChange(), commit);
     }
 
-    private ProgressChange changeTo(long base) {
+    private ProgressChange changeToOffset(long base) {
         return mode == SEEK ? new ProgressChange.OffsetReset(base, minHandleNonce) : new ProgressChange.Skipped(base);
     }
 
@@ -71,17 +71,17 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
      * Returns the progress changes that reset the offset in a queue of a FIFO topic. Messages that consumers are still
      * processing keep their leases, so that ordering is preserved.
      */
-    List<ProgressChange> changes(QueueProgress progress, long nowMillis) {
+    List<ProgressChange> changesForFifoQueue(QueueProgress progress, long nowMillis) {
         NavigableMap<Long, Lease> inWork = new TreeMap<>(progress.leases());
         inWork.values().removeIf(lease -> !lease.isInFlight(nowMillis));
         NavigableMap<Long, Lease> skipped =
-                new TreeMap<>(inWork.subMap(Math.max(0, offset - SPAN_MAX), true, offset, false));
-        while (skipped.size() > SKIPPED_MAX) {
+                new TreeMap<>(inWork.subMap(Math.max(0, offset - OFFSET_SPAN_MAX), true, offset, false));
+        while (skipped.size() > SKIPPED_LEASES_MAX) {
             skipped.pollFirstEntry();
         }
         List<ProgressChange> changes = new ArrayList<>();
         long next = skipped.isEmpty() ? offset : skipped.firstKey();
-        changes.add(changeTo(next));
+        changes.add(changeToOffset(next));
         for (Map.Entry<Long, Lease> held : skipped.entrySet()) {
             addAcked(changes, next, held.getKey());
             changes.add(

@@ -28,11 +28,12 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     @Override
     public void commit(CallContext context, GroupQueue target, long offset, Completion<EmptyResult> completion) {
         GroupQueueKey queue = authorize(context, target);
-        ConsumeValidator.offset(offset);
-        RecreatedTopicOffsetGuard.ClientPosition reader =
-                consumeService.offsetGuard().reader(context, topicOf(queue), queue.queueId(), target.remoting());
+        ConsumeValidator.validateOffset(offset);
+        RecreatedTopicOffsetGuard.ClientPosition reader = consumeService
+                .offsetGuard()
+                .clientPosition(context, topicOf(queue), queue.queueId(), target.remoting());
         if (reader.isStaleCommit(offset)) {
-            startInNewTopic(queue, completion);
+            commitStartOfRecreatedTopic(queue, completion);
             return;
         }
         reader.onCommitted(offset);
@@ -45,15 +46,16 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         } else {
             consumeService.onLeaderLoop(completion, () -> propose(queue, pullCommit(queue, offset), completion));
         }
-        consumeService.dependencies().liveness().recordReceived(context.client(), (int) Math.max(0, offset - before));
+        consumeService.dependencies().liveness().recordReceived(context.uniqueClientKey(), (int)
+                Math.max(0, offset - before));
     }
 
     /**
      * Handles an offset commit that was meant for a deleted topic and has reached a new topic of the same name. Commits
      * offset 0 instead, unless the consumer group already has an offset in the new topic.
      */
-    private void startInNewTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
-        if (consumeService.dependencies().groupTable().copyOf(queue).isPresent()) {
+    private void commitStartOfRecreatedTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
+        if (consumeService.dependencies().groupTable().copyProgress(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);
         } else {
             consumeService.onLeaderLoop(
@@ -70,7 +72,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
      */
     private ProgressChange remotingCommit(GroupQueueKey queue, long offset) {
         QueueProgress progress = progressOf(queue);
-        long position = progress.opened() ? progress.resumeOffset().orElseThrow() : progress.base();
+        long position = progress.opened() ? progress.resumeOffset().orElseThrow() : progress.baseOffset();
         if (offset < position) {
             return new ProgressChange.OffsetReset(offset, progress.minValidNonce());
         }
@@ -86,8 +88,8 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         if (!consumeService.term().isLoaded(new GroupTopicKey(queue.group(), queue.topicId()))) {
             QueueProgress progress = progressOf(queue);
             boolean onlyCommits = !progress.opened()
-                    || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.base());
-            if (onlyCommits && offset < progress.base()) {
+                    || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.baseOffset());
+            if (onlyCommits && offset < progress.baseOffset()) {
                 return new ProgressChange.OffsetReset(offset, progress.minValidNonce());
             }
         }
@@ -95,7 +97,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     }
 
     private QueueProgress progressOf(GroupQueueKey queue) {
-        return consumeService.dependencies().groupTable().copyOf(queue).orElseGet(QueueProgress::new);
+        return consumeService.dependencies().groupTable().copyProgress(queue).orElseGet(QueueProgress::new);
     }
 
     private void propose(GroupQueueKey queue, ProgressChange change, Completion<EmptyResult> completion) {
@@ -120,19 +122,23 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         if (target.remoting()) {
             consumeService
                     .offsetGuard()
-                    .reader(context, topic, queue.queueId(), true)
+                    .clientPosition(context, topic, queue.queueId(), true)
                     .clear();
         }
         Runnable respond = () -> respondWithOffset(context, queue, target.remoting(), completion);
         consumeService.afterQuorumRound(
-                completion, () -> consumeService.starts().commitIfLatest(queue.group(), topic, completion, respond));
+                completion,
+                () -> consumeService.starts().commitIfStartingAtLatest(queue.group(), topic, completion, respond));
     }
 
     private void respondWithOffset(
             CallContext context, GroupQueueKey queue, boolean remoting, Completion<Long> completion) {
         ConsumerGroupTable groupTable = consumeService.dependencies().groupTable();
         OptionalLong offset = remoting
-                ? groupTable.copyOf(queue).map(QueueProgress::resumeOffset).orElse(OptionalLong.empty())
+                ? groupTable
+                        .copyProgress(queue)
+                        .map(QueueProgress::resumeOffset)
+                        .orElse(OptionalLong.empty())
                 : groupTable.pullOffset(queue);
         if (offset.isEmpty() && remoting) {
             offset = consumeService.starts().earliestStartOffset(queue);
@@ -149,9 +155,10 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
 
     @Override
     public void findOffset(CallContext context, OffsetQuery query, Completion<Long> completion) {
-        ConsumeValidator.clientId(context);
+        ConsumeValidator.requireClientId(context);
         String name = query.queue().topic();
-        Optional<TopicView> found = consumeService.dependencies().topicAccess().find(context, Use.SETTLE, name);
+        Optional<TopicView> found =
+                consumeService.dependencies().topicAccess().findAuthorizedTopic(context, Use.ACKNOWLEDGE, name);
         if (found.isEmpty() && ResourceNames.isDlqTopic(name)) {
             // Report offset 0 instead of an error. Clients see a dead-letter topic in the routing metadata even before
             // its first message has created it.
@@ -159,7 +166,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             return;
         }
         TopicView topic = found.orElseThrow(() -> TopicAccessChecker.notFound(name));
-        int queueId = ConsumeValidator.queueId(topic, query.queue());
+        int queueId = ConsumeValidator.validateQueueId(topic, query.queue());
         if (query.position() == Position.TIMESTAMP && query.timestampMillis().isEmpty()) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a policy of BEGINNING, END or TIMESTAMP with its time is required");
@@ -179,11 +186,12 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     }
 
     private GroupQueueKey authorize(CallContext context, GroupQueue target) {
-        ConsumeValidator.clientId(context);
+        ConsumeValidator.requireClientId(context);
         TopicAccessChecker topicAccess = consumeService.dependencies().topicAccess();
-        String group = topicAccess.group(context, target.group());
-        TopicView topic = topicAccess.get(context, Use.SETTLE, target.queue().topic());
-        return new GroupQueueKey(group, topic.topicId(), ConsumeValidator.queueId(topic, target.queue()));
+        String group = topicAccess.authorizeGroup(context, target.group());
+        TopicView topic = topicAccess.requireAuthorizedTopic(
+                context, Use.ACKNOWLEDGE, target.queue().topic());
+        return new GroupQueueKey(group, topic.topicId(), ConsumeValidator.validateQueueId(topic, target.queue()));
     }
 
     private TopicView topicOf(GroupQueueKey queue) {

@@ -54,7 +54,7 @@ final class PullService implements PullByOffsetApi {
 
     @Override
     public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
-        consumeService.watchQueues();
+        consumeService.enableAppendNotifications();
         PendingPull pull = new PendingPull(request, context, completion);
         consumeService.onLeaderLoop(completion, pull::read);
     }
@@ -112,7 +112,7 @@ final class PullService implements PullByOffsetApi {
          * same name. Empty for admin tools and one-off message lookups; these reads also work while the consumer group
          * is paused.
          */
-        private final Optional<RecreatedTopicOffsetGuard.ClientPosition> reader;
+        private final Optional<RecreatedTopicOffsetGuard.ClientPosition> clientPosition;
 
         private final long requestedOffset;
 
@@ -129,20 +129,21 @@ final class PullService implements PullByOffsetApi {
         private volatile boolean leaderConfirmed;
 
         PendingPull(PullRequest request, CallContext context, Completion<PullResult> completion) {
-            ConsumeValidator.clientId(context);
+            ConsumeValidator.requireClientId(context);
             this.context = context;
             TopicAccessChecker access = consumeService.dependencies().topicAccess();
-            this.group = access.group(context, request.group());
-            this.topic = access.get(context, Use.READ, request.queue().topic());
-            this.queueId = ConsumeValidator.queueId(topic, request.queue());
+            this.group = access.authorizeGroup(context, request.group());
+            this.topic = access.requireAuthorizedTopic(
+                    context, Use.READ, request.queue().topic());
+            this.queueId = ConsumeValidator.validateQueueId(topic, request.queue());
             this.filter = request.filter().compile();
             this.remoting = request.mode() == PullMode.REMOTING_CONSUMER;
-            this.requestedOffset = ConsumeValidator.offset(request.offset());
+            this.requestedOffset = ConsumeValidator.validateOffset(request.offset());
             this.nextOffset = requestedOffset;
-            this.reader = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolGroup(group)
-                    ? Optional.of(consumeService.offsetGuard().reader(context, topic, queueId, remoting))
+            this.clientPosition = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolConsumerGroup(group)
+                    ? Optional.of(consumeService.offsetGuard().clientPosition(context, topic, queueId, remoting))
                     : Optional.empty();
-            this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
+            this.messagesMax = ConsumeValidator.clampBatchSize(request.messagesMax());
             this.pollUntilNanos = ConsumeValidator.pollUntilNanos(
                     request.waitMax(), context, consumeService.loop().nanoTime());
             this.completion = completion;
@@ -166,7 +167,7 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void load() {
-            Optional<Pause> pause = reader.isPresent() ? consumeService.pauseOf(group) : Optional.empty();
+            Optional<Pause> pause = clientPosition.isPresent() ? consumeService.pauseOf(group) : Optional.empty();
             if (pause.isPresent()) {
                 memory.release();
                 respondPaused(pause.get());
@@ -175,7 +176,8 @@ final class PullService implements PullByOffsetApi {
             long max = consumeService.queueMessages().maxOffset(topic.topicId(), queueId);
             long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
             if (requestedOffset > min
-                    && reader.filter(position -> position.isOfDeletedTopic(requestedOffset))
+                    && clientPosition
+                            .filter(position -> position.isOfDeletedTopic(requestedOffset))
                             .isPresent()) {
                 memory.release();
                 completion.complete(PullResult.empty(
@@ -185,7 +187,7 @@ final class PullService implements PullByOffsetApi {
                         min));
                 return;
             }
-            reader.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
+            clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
             if (nextOffset > max && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
@@ -211,13 +213,13 @@ final class PullService implements PullByOffsetApi {
                                 this::onScanned, consumeService.dependencies().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
-                                failed(failure);
+                                onFailure(failure);
                             }
                         });
             }
         }
 
-        private void failed(Throwable failure) {
+        private void onFailure(Throwable failure) {
             memory.release();
             log.error("cannot read topic={} queueId={} offset={}", topic.name(), queueId, nextOffset, failure);
             completion.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
@@ -259,12 +261,12 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void onScanned(ScanResult scan) {
-            List<StoredMessage> messages = ResourceNames.isToolGroup(group)
+            List<StoredMessage> messages = ResourceNames.isToolConsumerGroup(group)
                     ? scan.matches().stream()
                             .filter(message -> !message.isLost())
                             .toList()
                     : scan.matches().stream()
-                            .filter(message -> message.isVisibleTo(group) && !isRetryOfOthers(message))
+                            .filter(message -> message.isVisibleTo(group) && !isRetryForOtherMembers(message))
                             .toList();
             if (messages.isEmpty()) {
                 // Skip the scanned offsets, because none of their messages is for this consumer. Each one failed the
@@ -273,7 +275,7 @@ final class PullService implements PullByOffsetApi {
                 nextOffset = Math.max(nextOffset, scan.endOffset());
                 if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();
-                    reader.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
+                    clientPosition.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
                     completeEmpty();
                 } else {
                     load();
@@ -299,15 +301,15 @@ final class PullService implements PullByOffsetApi {
                         .remoting()
                         .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
             }
-            reader.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
+            clientPosition.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
             completion.complete(new PullResult(delivered, scan.endOffset(), Optional.empty()));
             memory.release();
         }
 
-        private boolean isRetryOfOthers(StoredMessage message) {
+        private boolean isRetryForOtherMembers(StoredMessage message) {
             return remoting
                     && topic.name().startsWith(ResourceNames.RETRY_PREFIX)
-                    && consumeService.remoting().isRetryOfOthers(context, group, message);
+                    && consumeService.remoting().isRetryForOtherMembers(context, group, message);
         }
 
         private void awaitMemory() {
@@ -333,7 +335,7 @@ final class PullService implements PullByOffsetApi {
                 return;
             }
             Set<PendingPull> others = pullsByQueue.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
-            if (others.size() >= consumeService.config().parkedPerKeyMax()
+            if (others.size() >= consumeService.config().longPollsPerSubscriptionMax()
                     || !consumeService.longPollSlots(context).tryReserve(1)) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
                 return;

@@ -44,16 +44,17 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
 
     /** @throws BrokerError if the caller may not acknowledge messages of the topic for the consumer group */
     private Target authorize(CallContext context, GroupTopic source) {
-        consumeService.watchQueues();
-        ConsumeValidator.clientId(context);
+        consumeService.enableAppendNotifications();
+        ConsumeValidator.requireClientId(context);
         TopicAccessChecker topicAccess = consumeService.dependencies().topicAccess();
         return new Target(
-                topicAccess.group(context, source.group()), topicAccess.get(context, Use.SETTLE, source.topic()));
+                topicAccess.authorizeGroup(context, source.group()),
+                topicAccess.requireAuthorizedTopic(context, Use.ACKNOWLEDGE, source.topic()));
     }
 
     @Override
     public void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion) {
-        consumeService.watchQueues();
+        consumeService.enableAppendNotifications();
         try {
             consumeService.onLeaderLoop(
                     completion, new ReceiveOperation(consumeService, request, context, completion)::start);
@@ -90,7 +91,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     @Override
     public void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion) {
         Target target = authorize(context, change.source());
-        long invisibleMillis = ConsumeValidator.invisibleMillis(change.invisibleDuration(), 0);
+        long invisibleMillis = ConsumeValidator.validateInvisibleMillis(change.invisibleDuration(), 0);
         withSubscription(
                 target,
                 completion,
@@ -102,10 +103,11 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
         Target target = authorize(context, source);
         int count = handles.size();
-        if (count == 0 || count > LeaseRenewalTerms.HANDLES_MAX) {
+        if (count == 0 || count > LeaseRenewalTerms.RECEIPT_HANDLES_MAX) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST,
-                    "a renewal must have 1 to " + LeaseRenewalTerms.HANDLES_MAX + " receipt handles, not " + count);
+                    "a renewal must have 1 to " + LeaseRenewalTerms.RECEIPT_HANDLES_MAX + " receipt handles, not "
+                            + count);
         }
         withSubscription(target, completion, subscription -> renew(handles, context, subscription, completion));
     }
@@ -140,7 +142,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      */
     private void complete(BitSet invalid, Completion<BitSet> completion) {
         Runnable respond = () -> completion.complete(invalid);
-        afterCommit(invalid.isEmpty() ? respond : () -> afterConfirmation(respond, completion), completion);
+        afterCommit(invalid.isEmpty() ? respond : () -> afterLeadershipConfirmed(respond, completion), completion);
     }
 
     private void withSubscription(Target target, PendingRequest completion, Consumer<ActiveSubscription> action) {
@@ -177,7 +179,8 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             }
             case ACKNOWLEDGED -> true;
             case INVALID ->
-                consumeService.policies().hasAckTimeouts() && subscription.subscription.leases.ackLate(handle, now);
+                consumeService.policies().hasAckTimeouts()
+                        && subscription.subscription.leases.ackExpiredLease(handle, now);
         };
     }
 
@@ -200,7 +203,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         }
         ReceiptHandle changed = changeLease(handle.get(), invisibleMillis, change, context, subscription);
         subscription.wake();
-        consumeService.replicator().onCommit(outcome -> completeChange(outcome, changed, completion));
+        consumeService.replicator().onCommit(outcome -> completeVisibilityChange(outcome, changed, completion));
     }
 
     /**
@@ -212,7 +215,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
     private void rejectHandle(PendingRequest completion) {
         Runnable reject =
                 () -> completion.reject(ErrorCode.INVALID_RECEIPT_HANDLE, "receipt handle is unknown, used or expired");
-        afterCommit(() -> afterConfirmation(reject, completion), completion);
+        afterCommit(() -> afterLeadershipConfirmed(reject, completion), completion);
     }
 
     /**
@@ -235,7 +238,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      * Runs {@code callback} once a quorum has confirmed that this replica is still the leader. This is required before
      * treating a receipt handle as invalid, because a newer leader may have issued it.
      */
-    private void afterConfirmation(Runnable callback, PendingRequest completion) {
+    private void afterLeadershipConfirmed(Runnable callback, PendingRequest completion) {
         CompletableFuture<Void> unused = consumeService.term().confirmation().whenComplete((done, failure) -> {
             if (failure == null) {
                 callback.run();
@@ -252,15 +255,15 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
      */
     private ReceiptHandle changeLease(
             ReceiptHandle handle,
-            long askedMillis,
+            long requestedMillis,
             VisibilityChange change,
             CallContext context,
             ActiveSubscription subscription) {
         String failure =
-                consumeService.dependencies().attempts().recordsFailures().getAsBoolean() ? change.failure() : "";
+                consumeService.dependencies().retryFeatures().recordsFailures().getAsBoolean() ? change.failure() : "";
         long now = consumeService.nowMillis();
         long nonce = consumeService.term().nextNonce();
-        long invisibleMillis = askedMillis;
+        long invisibleMillis = requestedMillis;
         if (handle.autoRenew()) {
             subscription.subscription.leases.onNacked(handle);
             // Skip the retry delay in two cases. First, after the last delivery attempt, because the message goes
@@ -270,8 +273,11 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
                     ? 0
                     : consumeService
                             .policies()
-                            .delayMillis(
-                                    subscription.key.group(), handle.attempt(), askedMillis, change.enforceBackoff());
+                            .retryDelayMillis(
+                                    subscription.key.group(),
+                                    handle.attempt(),
+                                    requestedMillis,
+                                    change.enforceBackoff());
         }
         return subscription.subscription.leases.changeVisibility(
                 handle, consumeService.leaseHolder(context), now + invisibleMillis, nonce, failure);
@@ -293,7 +299,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             long now = consumeService.nowMillis();
             if (subscription.subscription.leases.validateHandle(handle, now) != HandleStatus.VALID) {
                 subscription.wake();
-                afterConfirmation(() -> completion.complete(EmptyResult.DONE), completion);
+                afterLeadershipConfirmed(() -> completion.complete(EmptyResult.DONE), completion);
                 return;
             }
             // Hide the message from other consumers while it moves to the dead-letter queue. Keep its receipt handle,
@@ -311,11 +317,12 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
             String reason = "given up by its consumer";
             consumeService
                     .deadLetters()
-                    .add(new MoveRequest(subscription, queue, handle.offset(), lease, reason, MoveMode.THERE, done));
+                    .add(new MoveRequest(
+                            subscription, queue, handle.offset(), lease, reason, MoveMode.TO_DLQ_WITH_RETRY, done));
         });
     }
 
-    private void completeChange(Outcome<?> outcome, ReceiptHandle changed, Completion<String> completion) {
+    private void completeVisibilityChange(Outcome<?> outcome, ReceiptHandle changed, Completion<String> completion) {
         if (outcome.isDone()) {
             completion.complete(changed.encode(consumeService.brokerGroup()));
         } else if (outcome instanceof Outcome.NotLeader) {

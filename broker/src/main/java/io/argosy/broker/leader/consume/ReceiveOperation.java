@@ -94,22 +94,23 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             ReceiveRequest request,
             CallContext context,
             Completion<List<DeliveredMessage>> completion) {
-        ConsumeValidator.clientId(context);
+        ConsumeValidator.requireClientId(context);
         this.consumeService = consumeService;
         this.context = context;
         this.completion = completion;
         this.memory = consumeService.responseMemory(context);
         TopicAccessChecker access = consumeService.dependencies().topicAccess();
-        this.group = access.group(context, request.source().group());
-        this.topic = access.get(context, Use.READ, request.source().topic());
+        this.group = access.authorizeGroup(context, request.source().group());
+        this.topic = access.requireAuthorizedTopic(
+                context, Use.READ, request.source().topic());
         this.filter = request.filter().compile();
         this.clientId = consumeService.leaseHolder(context);
-        this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
+        this.messagesMax = ConsumeValidator.clampBatchSize(request.messagesMax());
         this.autoRenew = request.mode() != LeaseMode.TIMED;
         this.clientRenewsLeases = request.mode() == LeaseMode.RENEWABLE;
         this.invisibleMillis = autoRenew
                 ? 0
-                : ConsumeValidator.invisibleMillis(
+                : ConsumeValidator.validateInvisibleMillis(
                         request.invisibleDuration(), ConsumeValidator.RECEIVE_INVISIBLE_MILLIS_MIN);
         this.attemptKey = request.attemptId().isEmpty()
                 ? 0
@@ -130,7 +131,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (others.isEmpty()) {
             return Long.MAX_VALUE;
         }
-        boolean drains = consumeService.dependencies().topics().stage() != BrokerGroupStage.SERVING
+        boolean drains = consumeService.dependencies().topics().brokerGroupStage() != BrokerGroupStage.SERVING
                 || others.stream().anyMatch(placement -> placement.group().draining());
         return drains ? DRAINING_POLL_NANOS : POLL_LIMIT_NANOS;
     }
@@ -145,7 +146,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         active = Optional.of(opened);
         consumeService.term().consumers().onPolled(clientId);
         opened.subscription.leases.expire(consumeService.nowMillis());
-        if (consumeService.replicator().overloaded()) {
+        if (consumeService.replicator().isOverloaded()) {
             reject(ProgressReplicator.overloadError());
         } else if (!tryDeliver()) {
             park(opened);
@@ -155,10 +156,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void park(ActiveSubscription opened) {
         if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
-            rejectEmpty();
+            respondWithoutMessages();
             return;
         }
-        if (opened.waiters.size() >= consumeService.config().parkedPerKeyMax()
+        if (opened.waiters.size() >= consumeService.config().longPollsPerSubscriptionMax()
                 || !consumeService.longPollSlots(context).tryReserve(1)) {
             reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
@@ -167,7 +168,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         opened.waiters.addLast(this);
         timeout = Optional.of(consumeService.loop().scheduleAt(pollUntilNanos, () -> {
             stopWaiting();
-            rejectEmpty();
+            respondWithoutMessages();
         }));
         completion.onCancel(() -> consumeService.loop().execute(() -> {
             if (parked) {
@@ -193,7 +194,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     @Override
     public boolean tryDeliver() {
-        if (finished || completion.cancelled()) {
+        if (finished || completion.isCancelled()) {
             unpark();
             memory.release();
             return true;
@@ -263,7 +264,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             leaseMillis = invisibleMillis;
         } else if (clientRenewsLeases && consumeService.policies().hasAckTimeouts()) {
             kind = Lease.Kind.RENEWABLE;
-            leaseMillis = LeaseRenewalTerms.LEASE.toMillis();
+            leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();
         } else {
             kind = Lease.Kind.PUSH;
             leaseMillis =
@@ -313,7 +314,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 + pause.reason();
     }
 
-    private void rejectEmpty() {
+    private void respondWithoutMessages() {
         Optional<Pause> pause = consumeService.pauseOf(group);
         if (pause.isPresent()) {
             reject(ErrorCode.MESSAGE_NOT_FOUND, pausedText(pause.get()));
@@ -342,17 +343,17 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 ErrorCode.MESSAGE_NOT_FOUND,
                 switch (subscription.stallReason()) {
                     case NONE -> "no message arrived within the polling time";
-                    case HOLDS_ALL_IT_MAY ->
+                    case IN_FLIGHT_LIMIT ->
                         "the group has reached its limit of "
                                 + consumeService.config().leasesMax()
                                 + " in-flight messages for this topic: delivery resumes when messages are acknowledged or"
                                 + " their invisible duration expires";
-                    case MEMORY_FOR_HELD ->
+                    case IN_FLIGHT_MEMORY ->
                         "the group has " + subscription.leases.count()
                                 + " in-flight messages of this topic, and the broker's memory for the in-flight messages of"
                                 + " all groups is exhausted, or this user's share of it: delivery resumes when messages are"
                                 + " acknowledged or their invisible duration expires";
-                    case MEMORY_FOR_BACKLOG ->
+                    case BACKLOG_MEMORY ->
                         "old messages of this topic are still unacknowledged, and the broker has no memory left to"
                                 + " track the messages after them: delivery resumes when the group acknowledges the old messages";
                 });
@@ -371,7 +372,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void deliver(LeasedBatch delivery) {
         finished = true;
         if (active.orElseThrow().subscription.isFifo()) {
-            deliverOnceStored(delivery);
+            deliverAfterLeasesCommit(delivery);
             return;
         }
         CompletableFuture<Void> confirmed = consumeService.term().confirmation();
@@ -387,14 +388,14 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * would not know that they are in flight, and could deliver the next message with the same ordering key to another
      * consumer.
      */
-    private void deliverOnceStored(LeasedBatch delivery) {
+    private void deliverAfterLeasesCommit(LeasedBatch delivery) {
         consumeService.replicator().onCommit(outcome -> {
             if (outcome.isDone()) {
                 // No separate quorum check is needed: the successful commit proves that this replica was still the
                 // leader after the request arrived.
                 workers().execute(() -> loadAndRespond(delivery, CompletableFuture.completedFuture(null)));
             } else if (outcome.isBusy()) {
-                deliverOnceStored(delivery);
+                deliverAfterLeasesCommit(delivery);
             } else {
                 consumeService.term().responses().remove(delivery);
                 memory.release();
@@ -409,13 +410,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 .thenAcceptBothAsync(confirmed, (loaded, done) -> respond(delivery, loaded), workers())
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
-                        failed(delivery, failure);
+                        onDeliveryFailed(delivery, failure);
                     }
                 });
     }
 
     private void respond(LeasedBatch delivery, LeasedMessageLoader loaded) {
-        if (!loaded.all().allMatch(message -> message.isVisibleTo(group))) {
+        if (!loaded.allMessages().allMatch(message -> message.isVisibleTo(group))) {
             // Some of these messages were re-published from a dead-letter queue for another consumer group, and must be
             // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch. Consecutive
             // messages share a lease, so a client that confirms its messages could also confirm skipped ones. After a
@@ -435,7 +436,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             consumeService.dependencies().liveness().recordReceived(clientId, messages.size());
         }
         memory.release();
-        if (!delivered || messages.size() < delivery.messages()) {
+        if (!delivered || messages.size() < delivery.messageCount()) {
             consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
         } else {
             consumeService.term().responses().remove(delivery);
@@ -464,7 +465,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (opened.closed()) {
             reloadSubscription(() -> revokeLeases(delivery, loading, answered), () -> {
                 consumeService.term().responses().remove(delivery);
-                if (!answered && !completion.cancelled()) {
+                if (!answered && !completion.isCancelled()) {
                     completion.notLeader();
                 }
             });
@@ -488,26 +489,26 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             if (undone || answered) {
                 long offset = slice.firstOffset();
                 for (StoredMessage message : sent) {
-                    releaseOmitted(opened, slice, offset, message.offset(), undone);
+                    releaseOmittedMessages(opened, slice, offset, message.offset(), undone);
                     offset = message.offset() + 1;
                 }
-                releaseOmitted(opened, slice, offset, slice.firstOffset() + slice.count(), undone);
+                releaseOmittedMessages(opened, slice, offset, slice.firstOffset() + slice.count(), undone);
             }
             if (min > slice.firstOffset()) {
                 lost = true;
                 opened.subscription.leases.dropBelow(queueId, min);
             }
         }
-        if (!answered && !completion.cancelled()) {
-            if (loading.filter(LeasedMessageLoader::foundNoMemory).isPresent()) {
+        if (!answered && !completion.isCancelled()) {
+            if (loading.filter(LeasedMessageLoader::memoryExhausted).isPresent()) {
                 finished = false;
                 awaitMemory();
                 return;
             }
             if (skipped
                     && consumeService.loop().nanoTime() - pollUntilNanos >= 0
-                    && loading.orElseThrow().all().noneMatch(message -> message.isVisibleTo(group))) {
-                rejectEmpty();
+                    && loading.orElseThrow().allMessages().noneMatch(message -> message.isVisibleTo(group))) {
+                respondWithoutMessages();
                 opened.wake();
                 return;
             }
@@ -545,11 +546,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * available again immediately. If the client has retried its request, however, the response to the retry may have
      * delivered them. In that case their leases are only shortened.
      */
-    private void releaseOmitted(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
+    private void releaseOmittedMessages(
+            ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {
             undoLeases(opened, slice, from, to);
         } else if (from < to) {
-            opened.subscription.leases.pushLeases.shortenOmitted(
+            opened.subscription.leases.pushLeases.shortenLeasesOfOmittedMessages(
                     new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), consumeService.nowMillis());
         }
     }
@@ -560,7 +562,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
     }
 
-    private void failed(LeasedBatch delivery, Throwable failure) {
+    private void onDeliveryFailed(LeasedBatch delivery, Throwable failure) {
         memory.release();
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

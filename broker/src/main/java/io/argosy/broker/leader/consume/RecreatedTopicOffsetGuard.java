@@ -34,7 +34,7 @@ public final class RecreatedTopicOffsetGuard {
      * A client's last read of a queue. The client's next read starts between {@code requestedOffset} and {@code nextOffset},
      * depending on whether the response reached it.
      *
-     * @param deletedOffset the client's last offset in a deleted topic of the same name; 0 once the client has passed
+     * @param offsetInDeletedTopic the client's last offset in a deleted topic of the same name; 0 once the client has passed
      *     that offset in the recreated topic
      * @param redirected whether the client may still commit offsets from the deleted topic, which the next leader must
      *     also know
@@ -42,7 +42,12 @@ public final class RecreatedTopicOffsetGuard {
      *     outdated, because the consumer may have read from another leader since.
      */
     private record Position(
-            int topicId, long requestedOffset, long nextOffset, long deletedOffset, boolean redirected, long term) {
+            int topicId,
+            long requestedOffset,
+            long nextOffset,
+            long offsetInDeletedTopic,
+            boolean redirected,
+            long term) {
 
         boolean contains(long offset) {
             return requestedOffset <= offset && offset <= nextOffset;
@@ -50,17 +55,17 @@ public final class RecreatedTopicOffsetGuard {
     }
 
     private final PerUserLruCache<Position> positions = new PerUserLruCache<>(POSITIONS_MAX);
-    private volatile Optional<ConsumerMetadataReplicator> recorder = Optional.empty();
+    private volatile Optional<ConsumerMetadataReplicator> metadataReplicator = Optional.empty();
 
     /**
      * Sets the component that replicates, for each RocketMQ remoting consumer, the ID of the topic that it last read,
      * so that the next leader knows that ID.
      */
     public void setReplicator(ConsumerMetadataReplicator consumers) {
-        recorder = Optional.of(consumers);
+        metadataReplicator = Optional.of(consumers);
     }
 
-    ClientPosition reader(Caller caller, TopicView topic, int queueId, boolean remoting) {
+    ClientPosition clientPosition(Caller caller, TopicView topic, int queueId, boolean remoting) {
         String user = caller.identity().user();
         // The user is passed twice on purpose: as the owner of the cache entry, and as an input to the key's hash. The
         // replicated records are keyed by the hash alone, so it must differ between users.
@@ -92,7 +97,7 @@ public final class RecreatedTopicOffsetGuard {
             this.key = key;
             this.topicId = topicId;
             this.remoting = remoting;
-            this.replicator = recorder.filter(consumers -> remoting && consumers.isEnabled());
+            this.replicator = metadataReplicator.filter(consumers -> remoting && consumers.isEnabled());
             this.term = replicator.map(ConsumerMetadataReplicator::term).orElse(0L);
         }
 
@@ -115,7 +120,7 @@ public final class RecreatedTopicOffsetGuard {
             return lastPosition()
                     .filter(last -> last.topicId != topicId
                             ? offset <= last.nextOffset
-                            : remoting && last.nextOffset < offset && offset <= last.deletedOffset)
+                            : remoting && last.nextOffset < offset && offset <= last.offsetInDeletedTopic)
                     .isPresent();
         }
 
@@ -125,7 +130,7 @@ public final class RecreatedTopicOffsetGuard {
          */
         void recordRead(long requested, long next) {
             long deletedOffset = lastPosition()
-                    .map(known -> known.topicId == topicId ? known.deletedOffset : known.nextOffset)
+                    .map(known -> known.topicId == topicId ? known.offsetInDeletedTopic : known.nextOffset)
                     .filter(offset -> offset > next)
                     .orElse(0L);
             boolean redirected = deletedOffset != 0
@@ -145,7 +150,8 @@ public final class RecreatedTopicOffsetGuard {
             lastPosition()
                     .filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
                     .ifPresent(last -> {
-                        long deletedOffset = last.deletedOffset == UNKNOWN_OFFSET ? 0 : last.deletedOffset;
+                        long deletedOffset =
+                                last.offsetInDeletedTopic == UNKNOWN_OFFSET ? 0 : last.offsetInDeletedTopic;
                         store(new Position(topicId, last.requestedOffset, last.nextOffset, deletedOffset, false, term));
                     });
         }
@@ -172,14 +178,14 @@ public final class RecreatedTopicOffsetGuard {
             }
             long recorded =
                     replicator.map(consumers -> consumers.get(key.digest())).orElse(0L);
-            return recorded == 0 ? local : Optional.of(ofRecord(recorded));
+            return recorded == 0 ? local : Optional.of(positionFromRecord(recorded));
         }
 
         /**
          * Rebuilds a client's read position from the replicated record that an earlier leader stored. That record has a
          * topic ID but no offsets, so the client's offset in a deleted topic is treated as unknown.
          */
-        private Position ofRecord(long recorded) {
+        private Position positionFromRecord(long recorded) {
             int recordedId = (int) recorded;
             boolean redirected = recorded >= REDIRECTED;
             return recordedId == topicId

@@ -32,7 +32,7 @@ public interface RemotingPullCoordinator {
      * Returns whether the calling consumer must skip a message in its consumer group's retry topic, because the message
      * matches only the subscriptions of other group members.
      */
-    default boolean isRetryOfOthers(CallContext caller, String group, StoredMessage message) {
+    default boolean isRetryForOtherMembers(CallContext caller, String group, StoredMessage message) {
         return false;
     }
 

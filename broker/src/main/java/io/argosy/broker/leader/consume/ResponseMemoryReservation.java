@@ -41,10 +41,10 @@ final class ResponseMemoryReservation {
         }
         long bytes = neededBytes > 0
                 ? neededBytes
-                : budget.suggestedBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
+                : budget.suggestedReservationBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
         if (!budget.tryReserve(bytes)) {
             // Try a smaller reservation, which suffices if the messages are small.
-            bytes = Math.min(bytes, ByteBudget.SMALL_BYTES_MAX);
+            bytes = Math.min(bytes, ByteBudget.SMALL_RESERVATION_BYTES_MAX);
             if (neededBytes > 0 || !budget.tryReserve(bytes)) {
                 neededBytes = Math.max(neededBytes, bytes);
                 return false;

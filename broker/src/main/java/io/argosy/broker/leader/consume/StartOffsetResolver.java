@@ -64,7 +64,7 @@ final class StartOffsetResolver {
      * worker thread. Commits only if the consumer group starts at the latest message and has never read the topic. All
      * queues are committed at once, so any queue without an offset must have been added to the topic later.
      */
-    void commitIfLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
+    void commitIfStartingAtLatest(String group, TopicView topic, PendingRequest completion, Runnable action) {
         if (topic.name().startsWith(ResourceNames.RETRY_PREFIX)
                 || !service.policies().startsAtLatest(group)
                 || service.dependencies().groupTable().hasProgress(group, topic.topicId())) {
@@ -94,7 +94,7 @@ final class StartOffsetResolver {
         }
         if (!service.dependencies().groupTable().hasProgress(key.group(), key.topicId()) && proposedKeys.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
-                replicator.now(
+                replicator.enqueueUrgently(
                         new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
             }
             replicator.onCommit(outcome -> proposedKeys.remove(key));

@@ -38,7 +38,7 @@ public final class BackupFence {
     private final String group;
     private final Supplier<Mode> mode;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private volatile boolean takeOverRead;
+    private volatile boolean takeOverDetected;
 
     /** @param mode the replicated mode of the backup */
     public BackupFence(String group, Supplier<Mode> mode) {
@@ -52,22 +52,22 @@ public final class BackupFence {
 
     /** Returns the mode of the backup, including a take-over that this replica has read but not replicated yet. */
     public Mode mode() {
-        return takeOverRead ? Mode.TAKEN_OVER : mode.get();
+        return takeOverDetected ? Mode.TAKEN_OVER : mode.get();
     }
 
     /** Closes the fence on this replica at once, because it has read the seal of a take-over. */
     public void closeForTakeOver() {
-        takeOverRead = true;
+        takeOverDetected = true;
     }
 
     /** Leaves the fence to the replicated mode again. Call this after a reset has ended a take-over. */
     public void clearTakeOver() {
-        takeOverRead = false;
+        takeOverDetected = false;
     }
 
     /** Returns why clients are rejected; empty while the fence is open. */
-    public Optional<String> problem() {
-        return mode().isFenced() ? Optional.of(reason()) : Optional.empty();
+    public Optional<String> closedReason() {
+        return mode().isFenced() ? Optional.of(rejectionText()) : Optional.empty();
     }
 
     /**
@@ -102,7 +102,7 @@ public final class BackupFence {
     }
 
     /** Returns the error text for a rejected request. */
-    String reason() {
+    String rejectionText() {
         return "broker group " + group
                 + (mode() == Mode.TAKEN_OVER
                         ? " no longer serves clients, because another cluster has taken over its backup"
@@ -114,7 +114,7 @@ public final class BackupFence {
      * Wraps the authorizer so that it rejects every use of a topic or consumer group once a standby cluster is
      * replacing this broker group.
      */
-    public ResourceAuthorizer guard(ResourceAuthorizer authorizer) {
+    public ResourceAuthorizer wrapAuthorizer(ResourceAuthorizer authorizer) {
         return new ResourceAuthorizer() {
             @Override
             public boolean allows(Caller caller, Action action, Resource resource, String name) {
@@ -125,7 +125,7 @@ public final class BackupFence {
             public void require(Caller caller, Action action, Resource resource, String name) {
                 authorizer.require(caller, action, resource, name);
                 if (mode().isFenced()) {
-                    throw new BrokerError(ErrorCode.FORBIDDEN, reason());
+                    throw new BrokerError(ErrorCode.FORBIDDEN, rejectionText());
                 }
             }
 

@@ -151,7 +151,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
         } else if (exempt) {
             raft.propose(payload, crc, result -> listener.accept(outcome(result, type)));
         } else {
-            listener.accept(new Outcome.Busy<>(fence.reason()));
+            listener.accept(new Outcome.Busy<>(fence.rejectionText()));
         }
     }
 

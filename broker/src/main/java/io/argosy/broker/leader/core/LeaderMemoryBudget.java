@@ -95,7 +95,7 @@ public final class LeaderMemoryBudget {
     public final class Account {
 
         /** The bytes reserved in this category, summed over all users. */
-        private final AtomicLong bytes;
+        private final AtomicLong categoryBytes;
 
         private final long ownMaxBytes;
         private final Map<String, Account> accountsByUser;
@@ -104,19 +104,19 @@ public final class LeaderMemoryBudget {
          * The bytes reserved through this particular account, without those that other users have reserved in the same
          * memory category.
          */
-        private final AtomicLong heldBytes = new AtomicLong();
+        private final AtomicLong accountBytes = new AtomicLong();
 
         private final boolean isUserAccount;
 
         private Account(long ownMaxBytes) {
-            this.bytes = new AtomicLong();
+            this.categoryBytes = new AtomicLong();
             this.ownMaxBytes = ownMaxBytes;
             this.accountsByUser = new ConcurrentHashMap<>();
             this.isUserAccount = false;
         }
 
         private Account(Account whole) {
-            this.bytes = whole.bytes;
+            this.categoryBytes = whole.categoryBytes;
             this.ownMaxBytes = whole.ownMaxBytes;
             this.accountsByUser = whole.accountsByUser;
             this.isUserAccount = true;
@@ -137,35 +137,35 @@ public final class LeaderMemoryBudget {
          *
          * @return whether the bytes were reserved; if so, the caller must release them once with {@link #release}
          */
-        public boolean tryReserve(long wanted) {
-            if (exceedsShare(wanted) || !add(bytes, wanted, ownMaxBytes)) {
+        public boolean tryReserve(long requestedBytes) {
+            if (exceedsFairShare(requestedBytes) || !tryAddWithinLimit(categoryBytes, requestedBytes, ownMaxBytes)) {
                 return false;
             }
-            if (!add(usedBytes, wanted, maxBytes)) {
-                bytes.addAndGet(-wanted);
+            if (!tryAddWithinLimit(usedBytes, requestedBytes, maxBytes)) {
+                categoryBytes.addAndGet(-requestedBytes);
                 return false;
             }
-            heldBytes.addAndGet(wanted);
+            accountBytes.addAndGet(requestedBytes);
             return true;
         }
 
-        private boolean exceedsShare(long wanted) {
-            long held = heldBytes.get();
-            return isUserAccount && held > 0 && held + wanted > freeBytes() - wanted;
+        private boolean exceedsFairShare(long requestedBytes) {
+            long held = accountBytes.get();
+            return isUserAccount && held > 0 && held + requestedBytes > freeBytes() - requestedBytes;
         }
 
         private long freeBytes() {
-            return Math.min(ownMaxBytes - bytes.get(), maxBytes - usedBytes.get());
+            return Math.min(ownMaxBytes - categoryBytes.get(), maxBytes - usedBytes.get());
         }
 
-        private boolean add(AtomicLong sum, long wanted, long max) {
+        private boolean tryAddWithinLimit(AtomicLong sum, long requestedBytes, long max) {
             long now;
             do {
                 now = sum.get();
-                if (now + wanted > max) {
+                if (now + requestedBytes > max) {
                     return false;
                 }
-            } while (!sum.compareAndSet(now, now + wanted));
+            } while (!sum.compareAndSet(now, now + requestedBytes));
             return true;
         }
 
@@ -173,10 +173,10 @@ public final class LeaderMemoryBudget {
          * Reserves bytes even if that exceeds the memory limit, for data that cannot be dropped. The bytes still count
          * toward the limit for later reservations.
          */
-        public void forceReserve(long wanted) {
-            bytes.addAndGet(wanted);
-            usedBytes.addAndGet(wanted);
-            heldBytes.addAndGet(wanted);
+        public void forceReserve(long requestedBytes) {
+            categoryBytes.addAndGet(requestedBytes);
+            usedBytes.addAndGet(requestedBytes);
+            accountBytes.addAndGet(requestedBytes);
         }
 
         public void release(long taken) {
@@ -185,12 +185,12 @@ public final class LeaderMemoryBudget {
 
         /** Returns whether any further reservation would fail. */
         public boolean isFull() {
-            return freeBytes() <= 0 || exceedsShare(1);
+            return freeBytes() <= 0 || exceedsFairShare(1);
         }
 
         /** Returns the bytes reserved in this category, summed over all users. */
-        public long bytes() {
-            return bytes.get();
+        public long categoryBytes() {
+            return categoryBytes.get();
         }
     }
 }

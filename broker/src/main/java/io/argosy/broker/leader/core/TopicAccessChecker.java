@@ -29,7 +29,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
          * Acknowledging delivered messages, and committing or looking up offsets. These operations are allowed even
          * while reading from the topic is disabled.
          */
-        SETTLE(Action.SUBSCRIBE),
+        ACKNOWLEDGE(Action.SUBSCRIBE),
         /** Publishing messages. */
         WRITE(Action.PUBLISH);
 
@@ -41,16 +41,16 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
     }
 
     /** Returns the topic, or throws if it does not exist. */
-    public TopicView get(Caller caller, Use use, String name) {
-        return find(caller, use, name).orElseThrow(() -> notFound(name));
+    public TopicView requireAuthorizedTopic(Caller caller, Use use, String name) {
+        return findAuthorizedTopic(caller, use, name).orElseThrow(() -> notFound(name));
     }
 
     /** Returns the topic, or empty if the name is valid but the topic does not exist yet. */
-    public Optional<TopicView> find(Caller caller, Use use, String name) {
+    public Optional<TopicView> findAuthorizedTopic(Caller caller, Use use, String name) {
         Optional<TopicView> topic = topics.topic(name);
         if (topic.isEmpty()) {
             // The name of an existing topic needs no validation.
-            ResourceNames.topicProblem(name).ifPresent(problem -> {
+            ResourceNames.topicNameError(name).ifPresent(problem -> {
                 throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, problem);
             });
         }
@@ -79,7 +79,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
      * or to end its transactions. Checks nothing if the topic was permanently deleted.
      */
     public void requirePublish(Caller caller, int topicId) {
-        topics.topicOrDeleted(topicId).map(TopicView::name).ifPresent(name -> {
+        topics.topicIncludingDeleted(topicId).map(TopicView::name).ifPresent(name -> {
             try {
                 authorizer.require(caller, Action.PUBLISH, Resource.TOPIC, name);
             } catch (BrokerError error) {
@@ -99,8 +99,8 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
      * Validates a consumer group's name, checks that the caller may use the group, and returns the name. A group is
      * created on first use, so for a new group this also checks the caller's quota of consumer groups.
      */
-    public String group(Caller caller, String name) {
-        ResourceNames.groupProblem(name).ifPresent(problem -> {
+    public String authorizeGroup(Caller caller, String name) {
+        ResourceNames.groupNameError(name).ifPresent(problem -> {
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
         });
         authorizer.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
@@ -127,7 +127,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         boolean open = switch (use) {
             case READ -> topic.permission().mayRead();
             case WRITE -> topic.permission().mayWrite();
-            case SETTLE -> true;
+            case ACKNOWLEDGE -> true;
         };
         if (!open) {
             throw new BrokerError(

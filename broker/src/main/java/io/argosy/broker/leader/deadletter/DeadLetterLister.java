@@ -50,9 +50,9 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
             return;
         }
         QueueProgress gone = leases.groupTable()
-                .copyOf(new GroupQueueKey(ResourceNames.REDRIVE_PREFIX + group, topicId, queueId))
+                .copyProgress(new GroupQueueKey(ResourceNames.REDRIVE_PREFIX + group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
-        long start = Math.max(from, gone.base());
+        long start = Math.max(from, gone.baseOffset());
         CompletableFuture<?> unused = leases.scanner()
                 .scanQueue(topicId, queueId, filter, start, ends.get(queueId), PAGE_SIZE, BYTES_MAX)
                 .whenComplete((sight, failure) -> {
@@ -63,13 +63,13 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                     }
                     List<DeadLetterRef> deadLetters = sight.matches().stream()
                             .filter(stored -> !gone.isAcked(stored.offset()))
-                            .map(stored -> deadLetter(queueId, stored))
+                            .map(stored -> toDeadLetterRef(queueId, stored))
                             .toList();
                     callback.accept(new DeadLetterPage(true, deadLetters, sight.endOffset(), ends, ""));
                 });
     }
 
-    private DeadLetterRef deadLetter(int queueId, StoredMessage stored) {
+    private DeadLetterRef toDeadLetterRef(int queueId, StoredMessage stored) {
         EditableMessage message;
         try {
             message = EditableMessage.parse(stored.bytes());
@@ -82,8 +82,8 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 queueId,
                 stored.offset(),
                 RedriveJob.destination(group, message),
-                (int) number(message, DeadLetterProperties.ORIGIN_QUEUE),
-                number(message, DeadLetterProperties.ORIGIN_OFFSET),
+                (int) numericProperty(message, DeadLetterProperties.ORIGIN_QUEUE),
+                numericProperty(message, DeadLetterProperties.ORIGIN_OFFSET),
                 message.messageGroup());
     }
 
@@ -91,7 +91,7 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
      * Returns a message property as a number, or 0 if it is missing or not numeric. The value cannot be trusted,
      * because a producer may have set it.
      */
-    private static long number(EditableMessage message, String property) {
+    private static long numericProperty(EditableMessage message, String property) {
         String text = message.property(property, "0");
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
     }

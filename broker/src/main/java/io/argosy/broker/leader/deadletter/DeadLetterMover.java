@@ -8,7 +8,7 @@ import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_OFFSET;
 import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_QUEUE;
 import static io.argosy.wire.name.DeadLetterProperties.ORIGIN_TOPIC;
 import static io.argosy.wire.name.DeadLetterProperties.REASON;
-import static io.argosy.wire.name.DeadLetterProperties.REDRIVES;
+import static io.argosy.wire.name.DeadLetterProperties.REDRIVE_COUNT;
 
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
@@ -60,25 +60,25 @@ public final class DeadLetterMover {
     /** The maximum number of concurrent moves. Each keeps a message of up to 4 MiB in memory. */
     private static final int IN_FLIGHT_MAX = 8;
 
-    private static final String NOT_LEADING = "the leader changed";
+    private static final String LEADER_CHANGED_TEXT = "the leader changed";
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Whether a message is moved into or out of the dead-letter queue, and what happens if the move fails. */
     public enum MoveMode {
         /** Moves to the dead-letter queue, and retries until the move succeeds. */
-        THERE,
+        TO_DLQ_WITH_RETRY,
         /** Moves to the dead-letter queue without retries, because retention is about to delete the message. */
-        THERE_AT_ONCE,
+        TO_DLQ_WITHOUT_RETRY,
         /** Moves to the dead-letter queue for an operator, without retries. A concurrent change is reported. */
         BY_OPERATOR,
         /** Moves a message from the dead-letter queue back to its original topic (a redrive), without retries. */
-        BACK,
+        REDRIVE,
         /** Redrives a message so that only the consumer group that dead-lettered it receives it again. */
-        BACK_TO_GROUP;
+        REDRIVE_TO_GROUP;
 
         boolean isRedrive() {
-            return this == BACK || this == BACK_TO_GROUP;
+            return this == REDRIVE || this == REDRIVE_TO_GROUP;
         }
 
         /** Returns whether an operator requested the move. */
@@ -141,7 +141,7 @@ public final class DeadLetterMover {
         while (inFlight < IN_FLIGHT_MAX && !queuedMoves.isEmpty()) {
             MoveRequest next = queuedMoves.removeFirst();
             if (next.active.closed()) {
-                next.onDone.accept(NOT_LEADING);
+                next.onDone.accept(LEADER_CHANGED_TEXT);
                 continue; // The next leader will dead-letter this message instead.
             }
             inFlight++;
@@ -159,9 +159,9 @@ public final class DeadLetterMover {
     /** Retries a move or reports its problem, which is empty on success. Then starts the next queued move. */
     private void finish(MoveRequest move, String problem) {
         inFlight--;
-        if (move.mode == MoveMode.THERE && problem.equals(CONFLICT_TEXT)) {
+        if (move.mode == MoveMode.TO_DLQ_WITH_RETRY && problem.equals(CONFLICT_TEXT)) {
             move.onDone.accept(""); // Nothing is left to retry.
-        } else if (move.mode != MoveMode.THERE || problem.isEmpty() || move.active.closed()) {
+        } else if (move.mode != MoveMode.TO_DLQ_WITH_RETRY || problem.isEmpty() || move.active.closed()) {
             move.onDone.accept(problem);
         } else {
             long nowNanos = leases.loop().nanoTime();
@@ -195,13 +195,13 @@ public final class DeadLetterMover {
         String name = ResourceNames.DEAD_LETTER_PREFIX + move.queue.group();
         Optional<TopicView> deadLetters = leases.topics().topic(name);
         if (deadLetters.isEmpty()) {
-            createAndMove(move, name);
+            createDlqAndMove(move, name);
         } else {
             load(move, deadLetters);
         }
     }
 
-    private void createAndMove(MoveRequest move, String name) {
+    private void createDlqAndMove(MoveRequest move, String name) {
         CreateTopic creation = new CreateTopic(leases.clock().millis(), name, 1, retention);
         propose(move, creation, TopicCommandOutcome.class, outcome -> {
             if (leases.topics().topic(name).isPresent()) {
@@ -233,7 +233,7 @@ public final class DeadLetterMover {
             return;
         }
         if (messages.isEmpty() || messages.get(0).offset() != move.offset) {
-            leases.loop().execute(() -> deleted(move));
+            leases.loop().execute(() -> onMessageDeleted(move));
             return;
         }
         if (!move.mode.isRedrive() && !messages.get(0).isVisibleTo(move.queue.group())) {
@@ -244,10 +244,11 @@ public final class DeadLetterMover {
         try {
             EditableMessage message = EditableMessage.parse(messages.get(0).bytes());
             Optional<TopicView> topic = deadLetters.or(() -> leases.topics().topic(destination(move, message)));
-            if (topic.isEmpty() && destination(move, message).equals(ResourceNames.RETRY_PREFIX + owner(move))) {
+            if (topic.isEmpty()
+                    && destination(move, message).equals(ResourceNames.RETRY_PREFIX + dlqOwnerGroup(move))) {
                 // The message goes back to the consumer group's retry topic, so create that topic first. It may not
                 // exist, because RocketMQ remoting consumers that process messages in order never use a retry topic.
-                createAndMove(move, destination(move, message));
+                createDlqAndMove(move, destination(move, message));
                 return;
             }
             if (topic.isEmpty()) {
@@ -294,7 +295,7 @@ public final class DeadLetterMover {
     }
 
     /** Abandons a move, because retention has already deleted the message. */
-    private void deleted(MoveRequest move) {
+    private void onMessageDeleted(MoveRequest move) {
         int queueId = move.queue.queueId();
         updateLeases(
                 move, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId)));
@@ -315,9 +316,10 @@ public final class DeadLetterMover {
             return;
         }
         if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {
-            updateLeases(move, leases -> leases.onMoved(move.queue.queueId(), move.offset));
+            updateLeases(move, leases -> leases.onDlqMoveCompleted(move.queue.queueId(), move.offset));
         } else {
-            updateLeases(move, leases -> leases.onMoved(move.queue.queueId(), move.offset, move.lease.nonce()));
+            updateLeases(
+                    move, leases -> leases.onDlqMoveCompleted(move.queue.queueId(), move.offset, move.lease.nonce()));
         }
         finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT_TEXT);
     }
@@ -334,25 +336,25 @@ public final class DeadLetterMover {
     }
 
     /** Returns the consumer group from whose dead-letter queue the message is being redriven. */
-    private static String owner(MoveRequest move) {
+    private static String dlqOwnerGroup(MoveRequest move) {
         return move.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
     }
 
     private static String destination(MoveRequest move, EditableMessage deadLetter) {
-        return RedriveJob.destination(owner(move), deadLetter);
+        return RedriveJob.destination(dlqOwnerGroup(move), deadLetter);
     }
 
     /** Removes the dead-letter properties, and increments the redrive count. A non-numeric count is treated as 0. */
     private ConditionalEnqueue redriveCommand(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
         // Consumers read only queue 0 of a retry topic.
-        int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(deadLetter, ORIGIN_QUEUE);
-        deadLetter.putProperty(REDRIVES, Integer.toString(number(deadLetter, REDRIVES) + 1));
+        int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : numericProperty(deadLetter, ORIGIN_QUEUE);
+        deadLetter.putProperty(REDRIVE_COUNT, Integer.toString(numericProperty(deadLetter, REDRIVE_COUNT) + 1));
         DeadLetterProperties.REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
         deadLetter.markRedriven(origin.name());
         return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
     }
 
-    private static int number(EditableMessage deadLetter, String property) {
+    private static int numericProperty(EditableMessage deadLetter, String property) {
         String text = deadLetter.property(property, "0");
         return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
     }
@@ -375,7 +377,9 @@ public final class DeadLetterMover {
             // Remove any failure reason that is left over from an earlier move to a dead-letter queue.
             deadLetter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
         } else {
-            deadLetter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));
+            deadLetter
+                    .putProperty(FAILURE, failure)
+                    .putProperty(FAILURE_KIND, ConsumerFailureText.failureKindOf(failure));
         }
         deadLetter.markDeadLettered(deadLetters.name(), topic);
         return enqueueCommand(move, deadLetters, 0, deadLetter);
@@ -391,8 +395,9 @@ public final class DeadLetterMover {
                 .build();
         ConditionalEnqueue.LeasedMessage source = new ConditionalEnqueue.LeasedMessage(
                 move.queue.group(), move.queue.topicId(), move.queue.queueId(), move.offset, move.lease.nonce());
-        if (move.mode == MoveMode.BACK_TO_GROUP) {
-            return new ConditionalEnqueue(nowMillis, new ConditionalEnqueue.RedriveToGroup(owner(move), source), batch);
+        if (move.mode == MoveMode.REDRIVE_TO_GROUP) {
+            return new ConditionalEnqueue(
+                    nowMillis, new ConditionalEnqueue.RedriveToGroup(dlqOwnerGroup(move), source), batch);
         }
         return new ConditionalEnqueue(nowMillis, source, batch);
     }

@@ -29,7 +29,11 @@ public interface DeadLetterOperations {
      * @param problem the reason why the messages could not be read; empty on success
      */
     record DeadLetterPage(
-            boolean leading, List<DeadLetterRef> deadLetters, long nextOffset, List<Long> endOffsets, String problem) {}
+            boolean servedByLeader,
+            List<DeadLetterRef> deadLetters,
+            long nextOffset,
+            List<Long> endOffsets,
+            String problem) {}
 
     /**
      * Reads one page of a consumer group's dead-letter messages, starting at offset {@code from} of the given queue.
@@ -42,7 +46,7 @@ public interface DeadLetterOperations {
      * @param movedCount the number of re-published messages; 0 if none was left
      * @param problem the reason why some messages were not re-published; empty on success
      */
-    record RedriveResult(boolean leading, int movedCount, String problem) {}
+    record RedriveResult(boolean servedByLeader, int movedCount, String problem) {}
 
     /**
      * Checks whether dead-letter messages may be re-published (redriven) to their original topic, and returns the

@@ -84,28 +84,30 @@ public final class ManualDeadLetterMove {
         }
         GroupQueueKey queue = new GroupQueueKey(group, topic.get().topicId(), queueId);
         ManualDeadLetterMove move = new ManualDeadLetterMove(deadLetters, topic.get(), queue, offset, callback);
-        deadLetters.term.executeAsLeader(move::checkGroup, move::notLeader);
+        deadLetters.term.executeAsLeader(move::checkGroup, move::failAsNotLeader);
     }
 
     private void fail(MoveStatus outcome, String problem) {
         callback.accept(MoveResult.failure(outcome, problem));
     }
 
-    private void notLeader() {
+    private void failAsNotLeader() {
         fail(MoveStatus.NOT_LEADING, "");
     }
 
     private void checkGroup() {
         boolean reads = deadLetters.term.isLoaded(new LeaderSubscriptions.GroupTopicKey(queue.group(), queue.topicId()))
-                || !leases.groupTable().copyOf(queue.group(), queue.topicId()).isEmpty();
+                || !leases.groupTable()
+                        .copyProgress(queue.group(), queue.topicId())
+                        .isEmpty();
         if (reads) {
-            leases.workers().execute(this::read);
+            leases.workers().execute(this::readMessage);
         } else {
             fail(MoveStatus.NOT_FOUND, "consumer group " + queue.group() + " never read topic " + topic.name());
         }
     }
 
-    private void read() {
+    private void readMessage() {
         CompletableFuture<?> unused = leases.queueMessages()
                 .read(queue.topicId(), queue.queueId(), offset, 1, 1)
                 .whenCompleteAsync(this::onMessageRead, leases.workers());
@@ -136,11 +138,13 @@ public final class ManualDeadLetterMove {
             return;
         }
         if (topic.isFifo()) {
-            leases.queueMessages().groups(queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
+            leases.queueMessages()
+                    .visitMessageGroupHashes(
+                            queue.topicId(), queue.queueId(), offset, 1, (at, hash) -> groupHash = hash);
         }
         deadLetters.term.executeAsLeader(
-                () -> deadLetters.term.withSubscription(queue.group(), topic, this::move, this::notLeader),
-                this::notLeader);
+                () -> deadLetters.term.withSubscription(queue.group(), topic, this::move, this::failAsNotLeader),
+                this::failAsNotLeader);
     }
 
     private void move(ActiveSubscription active) {
@@ -157,7 +161,7 @@ public final class ManualDeadLetterMove {
                         .flatMap(progress -> progress.lease(blockingOffset.getAsLong()))
                         .map(lease -> ClientKey.clientId(lease.clientId()))
                         .orElse("");
-        Optional<Lease> lease = active.subscription.leases.forceReserve(
+        Optional<Lease> lease = active.subscription.leases.forceLeaseForDlqMove(
                 queue.queueId(), offset, now + LEASE_MILLIS, deadLetters.term.nextNonce());
         if (lease.isEmpty()) {
             fail(MoveStatus.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
@@ -172,7 +176,7 @@ public final class ManualDeadLetterMove {
 
     private void onMoved(ActiveSubscription active, String clientId, String problem) {
         if (active.closed()) {
-            notLeader();
+            failAsNotLeader();
         } else if (problem.equals(DeadLetterMover.CONFLICT_TEXT) && attempts < ATTEMPTS_MAX) {
             move(active);
         } else if (!problem.isEmpty()) {

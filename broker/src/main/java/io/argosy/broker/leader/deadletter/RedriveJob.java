@@ -50,7 +50,7 @@ public final class RedriveJob {
     private final LeaderSubscriptions term;
 
     /** The consumer group that owns the dead-letter queue. */
-    private final String owner;
+    private final String dlqOwnerGroup;
 
     private final RedriveOptions options;
     private final Consumer<RedriveResult> callback;
@@ -59,21 +59,24 @@ public final class RedriveJob {
     private String problem = "";
 
     public RedriveJob(
-            DeadLetterMover deadLetters, String owner, RedriveOptions options, Consumer<RedriveResult> callback) {
+            DeadLetterMover deadLetters,
+            String dlqOwnerGroup,
+            RedriveOptions options,
+            Consumer<RedriveResult> callback) {
         this.deadLetters = deadLetters;
         this.term = deadLetters.term;
-        this.owner = owner;
+        this.dlqOwnerGroup = dlqOwnerGroup;
         this.options = options;
         this.callback = callback;
     }
 
     /** Starts re-publishing the listed dead-letter messages to their original topics. Can be called on any thread. */
     public void start(List<DeadLetterRef> letters) {
-        Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + owner);
+        Optional<TopicView> topic = deadLetters.leases.topics().topic(ResourceNames.DEAD_LETTER_PREFIX + dlqOwnerGroup);
         if (topic.isEmpty() || letters.isEmpty()) {
             callback.accept(new RedriveResult(true, 0, ""));
         } else {
-            term.executeAsLeader(() -> openSubscription(topic.get(), letters), this::notLeader);
+            term.executeAsLeader(() -> openSubscription(topic.get(), letters), this::failAsNotLeader);
         }
     }
 
@@ -82,15 +85,15 @@ public final class RedriveJob {
      * topics. Can be called on any thread.
      */
     public void start(MessageFilter filter, int max) {
-        collectDeadLetters(new DeadLetterLister(deadLetters, owner, filter), max, new ArrayList<>(), 0, 0);
+        collectDeadLetters(new DeadLetterLister(deadLetters, dlqOwnerGroup, filter), max, new ArrayList<>(), 0, 0);
     }
 
     private void collectDeadLetters(DeadLetterLister list, int max, List<DeadLetterRef> found, int queueId, long from) {
         list.list(queueId, from, page -> {
             found.addAll(page.deadLetters());
-            boolean atItsEnd = isAtItsEnd(page, queueId);
-            if (!page.leading()) {
-                notLeader();
+            boolean atItsEnd = isLastPageOfQueue(page, queueId);
+            if (!page.servedByLeader()) {
+                failAsNotLeader();
             } else if (!page.problem().isEmpty()) {
                 callback.accept(new RedriveResult(true, 0, page.problem()));
             } else if (found.size() >= max
@@ -116,18 +119,19 @@ public final class RedriveJob {
         return retries.equals(deadLetter.property(RETRY_TOPIC, "")) ? retries : deadLetter.property(ORIGIN_TOPIC, "");
     }
 
-    private static boolean isAtItsEnd(DeadLetterPage page, int queueId) {
+    private static boolean isLastPageOfQueue(DeadLetterPage page, int queueId) {
         return queueId >= page.endOffsets().size()
                 || page.nextOffset() >= page.endOffsets().get(queueId);
     }
 
     private void openSubscription(TopicView topic, List<DeadLetterRef> deadLetters) {
-        String group = ResourceNames.REDRIVE_PREFIX + owner;
+        String group = ResourceNames.REDRIVE_PREFIX + dlqOwnerGroup;
         term.ensureGroup(group);
-        term.withSubscription(group, topic, active -> onSubscriptionReady(active, topic, deadLetters), this::notLeader);
+        term.withSubscription(
+                group, topic, active -> onSubscriptionReady(active, topic, deadLetters), this::failAsNotLeader);
     }
 
-    private void notLeader() {
+    private void failAsNotLeader() {
         callback.accept(new RedriveResult(false, 0, ""));
     }
 
@@ -164,7 +168,7 @@ public final class RedriveJob {
                         deadLetter.offset(),
                         lease.get(),
                         "",
-                        options.onlyThisGroup() ? MoveMode.BACK_TO_GROUP : MoveMode.BACK,
+                        options.onlyThisGroup() ? MoveMode.REDRIVE_TO_GROUP : MoveMode.REDRIVE,
                         options.guard(),
                         failure -> onMoveDone(active, topic, lane, failure)));
                 return;
@@ -185,7 +189,7 @@ public final class RedriveJob {
                 && deadLetter.offset() < leases.queueMessages().maxOffset(topic.topicId(), deadLetter.queueId());
         long untilMillis = leases.clock().millis() + LEASE_MILLIS;
         return exists
-                ? active.subscription.leases.forceReserve(
+                ? active.subscription.leases.forceLeaseForDlqMove(
                         deadLetter.queueId(), deadLetter.offset(), untilMillis, term.nextNonce())
                 : Optional.empty();
     }

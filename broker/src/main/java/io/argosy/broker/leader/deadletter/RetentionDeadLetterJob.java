@@ -75,7 +75,7 @@ public final class RetentionDeadLetterJob {
     private final Deque<Map.Entry<GroupTopicKey, Map<Integer, Long>>> groups = new ArrayDeque<>();
     private EventLoop.Timer timeout = () -> {};
     private boolean finished;
-    private int started;
+    private int startedMoveCount;
     private Optional<String> stopReason = Optional.empty();
 
     private RetentionDeadLetterJob(
@@ -114,7 +114,7 @@ public final class RetentionDeadLetterJob {
                 "unacknowledged messages are no longer moved to the dead-letter queue before this trim, because {};"
                         + " those that it deletes are counted as deleted unread begun={}",
                 reason,
-                started);
+                startedMoveCount);
         finish();
     }
 
@@ -128,7 +128,7 @@ public final class RetentionDeadLetterJob {
 
     /** Returns whether more messages may be moved. If not, it records why. */
     private boolean mayContinue() {
-        if (started >= MOVES_MAX) {
+        if (startedMoveCount >= MOVES_MAX) {
             stopReason = Optional.of("there are too many");
         } else if (logFull.getAsBoolean()) {
             stopReason = Optional.of("the log is full");
@@ -137,10 +137,10 @@ public final class RetentionDeadLetterJob {
     }
 
     private void continueIfLeader() {
-        deadLetters.term.whenLeading(this::nextGroup, this::finish);
+        deadLetters.term.whenLeading(this::processNextGroup, this::finish);
     }
 
-    private void nextGroup() {
+    private void processNextGroup() {
         if (groups.isEmpty() || !mayContinue()) {
             stopReason.filter(reason -> !finished).ifPresentOrElse(this::giveUp, this::finish);
             return;
@@ -175,13 +175,13 @@ public final class RetentionDeadLetterJob {
         private final ActiveSubscription active;
         private final TopicView topic;
         private final boolean wasLoaded;
-        private final Map<Integer, Long> deleted;
+        private final Map<Integer, Long> firstRetainedOffsets;
         private final Runnable onFinished;
         private final Deque<QueueOffset> remainingOffsets = new ArrayDeque<>();
-        private int scans;
+        private int scanCount;
         private int inFlight;
         private int movedCount;
-        private int failed;
+        private int failedCount;
         private String problem = "";
 
         /**
@@ -191,38 +191,39 @@ public final class RetentionDeadLetterJob {
         SubscriptionMoves(
                 ActiveSubscription active,
                 TopicView topic,
-                Map<Integer, Long> deleted,
+                Map<Integer, Long> firstRetainedOffsets,
                 boolean wasLoaded,
                 Runnable onFinished) {
             this.active = active;
             this.topic = topic;
             this.wasLoaded = wasLoaded;
-            this.deleted = deleted;
+            this.firstRetainedOffsets = firstRetainedOffsets;
             this.onFinished = onFinished;
         }
 
         private void scan() {
-            scans++;
+            scanCount++;
             // An earlier trim may have deleted messages that it could not move.
-            deleted.keySet()
+            firstRetainedOffsets
+                    .keySet()
                     .forEach(queueId -> active.subscription.leases.dropBelow(
                             queueId, leases.queueMessages().minOffset(topic.topicId(), queueId)));
             active.subscription.leases.expire(leases.clock().millis());
-            deleted.forEach((queueId, stays) -> active.subscription
+            firstRetainedOffsets.forEach((queueId, stays) -> active.subscription
                     .leases
                     .unackedOffsets(queueId, stays)
                     .forEach(offset -> remainingOffsets.addLast(new QueueOffset(queueId, offset))));
         }
 
         private boolean shouldContinue() {
-            return !active.closed() && failed < FAILURES_MAX && RetentionDeadLetterJob.this.mayContinue();
+            return !active.closed() && failedCount < FAILURES_MAX && RetentionDeadLetterJob.this.mayContinue();
         }
 
         void moveBatch() {
             if (inFlight > 0) {
                 return;
             }
-            if (remainingOffsets.isEmpty() && scans < SCANS_MAX && shouldContinue()) {
+            if (remainingOffsets.isEmpty() && scanCount < SCANS_MAX && shouldContinue()) {
                 scan();
             }
             while (inFlight < BATCH_MAX && !remainingOffsets.isEmpty() && shouldContinue()) {
@@ -234,14 +235,20 @@ public final class RetentionDeadLetterJob {
         }
 
         private void move(QueueOffset place) {
-            Optional<Lease> lease = active.subscription.leases.reserve(
+            Optional<Lease> lease = active.subscription.leases.leaseForDlqMove(
                     place.queueId, place.offset, leases.clock().millis() + LEASE_MILLIS);
             if (lease.isPresent()) {
-                started++;
+                startedMoveCount++;
                 inFlight++;
                 GroupQueueKey queue = new GroupQueueKey(active.key.group(), active.key.topicId(), place.queueId);
                 deadLetters.add(new MoveRequest(
-                        active, queue, place.offset, lease.get(), REASON, MoveMode.THERE_AT_ONCE, this::onMoveDone));
+                        active,
+                        queue,
+                        place.offset,
+                        lease.get(),
+                        REASON,
+                        MoveMode.TO_DLQ_WITHOUT_RETRY,
+                        this::onMoveDone));
             }
         }
 
@@ -250,7 +257,7 @@ public final class RetentionDeadLetterJob {
             if (failure.isEmpty()) {
                 movedCount++;
             } else if (!failure.equals(DeadLetterMover.CONFLICT_TEXT)) {
-                failed++;
+                failedCount++;
                 problem = failure;
             }
             moveBatch();
@@ -264,7 +271,7 @@ public final class RetentionDeadLetterJob {
                         topic.name(),
                         movedCount);
             }
-            if (failed > 0) {
+            if (failedCount > 0) {
                 log.warn(
                         "deleting old messages that could not be moved to the dead-letter queue group={} topic={}"
                                 + " reason={}",

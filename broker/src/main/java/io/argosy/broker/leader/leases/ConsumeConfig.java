@@ -9,14 +9,14 @@ import java.time.Duration;
  *     for tracking out-of-order acknowledgements is exhausted (design decision D22)
  * @param leasesMax the maximum number of delivered but unacknowledged messages per consumer group and topic. Each takes
  *     about 300 bytes of heap; a separate memory limit applies to all groups together.
- * @param parkedPerKeyMax the maximum number of long-polling receive requests per consumer group and topic, and of
+ * @param longPollsPerSubscriptionMax the maximum number of long-polling receive requests per consumer group and topic, and of
  *     long-polling pull requests per queue
  * @param longPollsMax the maximum total number of long-polling requests
  * @param autoCreateTopics whether topics are created by their first message; if so, consumers wait for a missing topic
  *     instead of getting an error
  */
 public record ConsumeConfig(
-        int offsetSpanMax, int leasesMax, int parkedPerKeyMax, int longPollsMax, boolean autoCreateTopics) {
+        int offsetSpanMax, int leasesMax, int longPollsPerSubscriptionMax, int longPollsMax, boolean autoCreateTopics) {
 
     public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 1024, 100_000, false);
 
@@ -24,7 +24,7 @@ public record ConsumeConfig(
      * How long the leader collects new leases (records of which consumer has received which message) before it
      * replicates them in one log entry. A longer delay causes more redeliveries after a failover.
      */
-    static final Duration LEASE_LINGER = Duration.ofMillis(50);
+    static final Duration LEASE_REPLICATION_LINGER = Duration.ofMillis(50);
 
     /** When this many updates of consumer progress are waiting to be replicated, new consumer requests are rejected. */
     static final int PENDING_UPDATES_MAX = 200_000;
@@ -38,12 +38,12 @@ public record ConsumeConfig(
     /**
      * The delay between a consumer's departure and the redelivery of its unacknowledged messages to other consumers.
      */
-    public static final Duration RELEASE_DELAY = Duration.ofSeconds(1);
+    public static final Duration DEPARTED_CONSUMER_REDELIVERY_DELAY = Duration.ofSeconds(1);
 
     /**
      * A long poll is answered at least this long before the client's deadline, so that the response arrives in time.
      */
-    public static final Duration RESPONSE_MARGIN = Duration.ofMillis(500);
+    public static final Duration RESPONSE_DEADLINE_MARGIN = Duration.ofMillis(500);
 
     /**
      * The soft limit on the size of a response to a consumer. The message that crosses the limit is still included, as
@@ -51,7 +51,7 @@ public record ConsumeConfig(
      */
     public static final int RESPONSE_BYTES_MAX = 8 << 20;
 
-    public ConsumeConfig withAutoCreateTopics(boolean appear) {
-        return new ConsumeConfig(offsetSpanMax, leasesMax, parkedPerKeyMax, longPollsMax, appear);
+    public ConsumeConfig withAutoCreateTopics(boolean enabled) {
+        return new ConsumeConfig(offsetSpanMax, leasesMax, longPollsPerSubscriptionMax, longPollsMax, enabled);
     }
 }

@@ -20,7 +20,7 @@ public final class ConsumeLoopThread implements EventLoop {
      * The maximum number of queued tasks that run in one iteration of the event loop. The limit ensures that timers and
      * the end-of-iteration callback still run under load.
      */
-    private static final int TASKS_PER_TURN = 1024;
+    private static final int TASKS_PER_ITERATION = 1024;
 
     private static final long FOREVER_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -28,7 +28,7 @@ public final class ConsumeLoopThread implements EventLoop {
     private final Consumer<Throwable> onFatal;
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final TreeSet<ScheduledTask> timers =
-            new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::number));
+            new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::sequence));
     private final Thread thread;
     private Runnable afterIteration = () -> {};
     private long timerSequence;
@@ -92,8 +92,8 @@ public final class ConsumeLoopThread implements EventLoop {
     }
 
     private void runIteration() throws InterruptedException {
-        Runnable task = tasks.poll(nanosToNextAlarm(), TimeUnit.NANOSECONDS);
-        for (int i = 0; task != null && i < TASKS_PER_TURN; i++) {
+        Runnable task = tasks.poll(nanosToNextTimer(), TimeUnit.NANOSECONDS);
+        for (int i = 0; task != null && i < TASKS_PER_ITERATION; i++) {
             task.run();
             task = tasks.poll();
         }
@@ -107,9 +107,9 @@ public final class ConsumeLoopThread implements EventLoop {
         afterIteration.run();
     }
 
-    private long nanosToNextAlarm() {
+    private long nanosToNextTimer() {
         return timers.isEmpty() ? FOREVER_NANOS : Math.max(0, timers.first().nanoTime - nanoTime());
     }
 
-    private record ScheduledTask(long nanoTime, long number, Runnable task) {}
+    private record ScheduledTask(long nanoTime, long sequence, Runnable task) {}
 }

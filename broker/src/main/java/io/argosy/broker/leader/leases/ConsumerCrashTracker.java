@@ -25,7 +25,7 @@ public final class ConsumerCrashTracker {
     private static final long RETENTION_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private static final class ConsumerState {
-        int messages;
+        int leaseCount;
         /**
          * Whether the consumer has sent a receive request to this leader, and has not lost a connection since its
          * latest request.
@@ -47,14 +47,14 @@ public final class ConsumerCrashTracker {
          */
         Optional<UnackedMessage> poisonSuspect = Optional.empty();
 
-        long trialStartNanos;
+        long poisonProbeStartNanos;
     }
 
     private final EventLoop loop;
     private final Predicate<String> closedGracefully;
     private final Map<String, ConsumerState> consumers = new HashMap<>();
     private long term;
-    private long advancedMillis;
+    private long clockAdvanceMillis;
 
     /**
      * @param closedGracefully tests whether a consumer shut down cleanly, in which case none of its messages is suspected of
@@ -79,7 +79,7 @@ public final class ConsumerCrashTracker {
      * clock and not on an earlier leader's.
      */
     boolean isOfThisTerm(Lease lease) {
-        return lease.handleNonce() >>> Integer.SIZE == term;
+        return lease.receiptHandleNonce() >>> Integer.SIZE == term;
     }
 
     private ConsumerState consumer(String clientId) {
@@ -88,13 +88,13 @@ public final class ConsumerCrashTracker {
 
     void addLease(String clientId) {
         if (!clientId.isEmpty()) {
-            consumer(clientId).messages++;
+            consumer(clientId).leaseCount++;
         }
     }
 
     void removeLease(String clientId) {
         if (!clientId.isEmpty()) {
-            consumer(clientId).messages--;
+            consumer(clientId).leaseCount--;
         }
     }
 
@@ -114,7 +114,7 @@ public final class ConsumerCrashTracker {
             consumer.poisonSuspect = Optional.empty();
         }
         consumer.polling = false;
-        consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.messages);
+        consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount);
         consumer.disconnectedNanos = Optional.of(loop.nanoTime());
     }
 
@@ -139,7 +139,7 @@ public final class ConsumerCrashTracker {
         consumers
                 .values()
                 .removeIf(consumer -> !consumer.polling
-                        && consumer.messages <= 0
+                        && consumer.leaseCount <= 0
                         && consumer.disconnectedNanos
                                 .filter(nanos -> nowNanos - nanos < RETENTION_NANOS)
                                 .isEmpty());
@@ -154,13 +154,13 @@ public final class ConsumerCrashTracker {
     public boolean isInPoisonProbe(String clientId) {
         ConsumerState consumer = consumer(clientId);
         return consumer.poisonSuspect.isPresent()
-                && (!consumer.polling || loop.nanoTime() - consumer.trialStartNanos < POISON_PROBE_NANOS);
+                && (!consumer.polling || loop.nanoTime() - consumer.poisonProbeStartNanos < POISON_PROBE_NANOS);
     }
 
     void startPoisonProbe(String clientId, UnackedMessage suspect) {
         ConsumerState consumer = consumer(clientId);
         consumer.poisonSuspect = Optional.of(suspect);
-        consumer.trialStartNanos = loop.nanoTime();
+        consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
     /**
@@ -185,10 +185,11 @@ public final class ConsumerCrashTracker {
         boolean reconnected = consumer.disconnectedNanos
                 .filter(nanos -> nanos - message.leasedNanos >= 0)
                 .isPresent();
-        boolean responseLost = message.maybeLost || (consumer.polling && (message.lease.autoRenew() || reconnected));
+        boolean responseLost =
+                message.maybeUndelivered || (consumer.polling && (message.lease.autoRenew() || reconnected));
         return responseLost
-                ? DeliveryFailureKind.ANSWER_LOST
-                : consumer.polling ? DeliveryFailureKind.TIME_OVER : classifyTermination(message);
+                ? DeliveryFailureKind.RESPONSE_LOST
+                : consumer.polling ? DeliveryFailureKind.ACK_TIMEOUT : classifyTermination(message);
     }
 
     /**
@@ -199,12 +200,12 @@ public final class ConsumerCrashTracker {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
         if (closedGracefully.test(clientId)) {
-            return DeliveryFailureKind.TAKEN_BACK;
+            return DeliveryFailureKind.CONSUMER_CLOSED;
         }
-        boolean alone = Math.max(consumer.unackedAtDisconnect, consumer.messages) <= 1;
+        boolean alone = Math.max(consumer.unackedAtDisconnect, consumer.leaseCount) <= 1;
         boolean tried = isInPoisonProbe(clientId)
                 && consumer.poisonSuspect.filter(message::equals).isPresent();
-        return alone || tried ? DeliveryFailureKind.CONSUMER_ENDED : DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL;
+        return alone || tried ? DeliveryFailureKind.CONSUMER_DIED : DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL;
     }
 
     /**
@@ -212,7 +213,7 @@ public final class ConsumerCrashTracker {
      * redeliveries.
      */
     public void advanceTime(Duration time) {
-        advancedMillis += time.toMillis();
+        clockAdvanceMillis += time.toMillis();
     }
 
     /**
@@ -220,7 +221,7 @@ public final class ConsumerCrashTracker {
      * wall clock do not affect it.
      */
     long monotonicMillis() {
-        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + advancedMillis;
+        return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + clockAdvanceMillis;
     }
 
     long nanoTime() {

@@ -5,38 +5,38 @@ package io.argosy.broker.leader.leases;
  * the maximum number of attempts, after which the message is moved to the dead-letter queue.
  */
 enum DeliveryFailureKind {
-    REFUSED(true),
+    NACKED(true),
     /**
      * A RocketMQ SimpleConsumer is still alive, but did not acknowledge the message within the visibility timeout that
      * it requested.
      */
-    TIME_OVER(true),
+    ACK_TIMEOUT(true),
     /**
      * The consumer terminated, probably because of this message: it was processing no other message, or this message
      * was already suspected of crashing consumers.
      */
-    CONSUMER_ENDED(true),
+    CONSUMER_DIED(true),
     /**
      * The consumer terminated while it was processing several messages, so it is unknown whether this one was the
      * cause.
      */
-    CONSUMER_ENDED_WITH_SEVERAL(false),
+    CONSUMER_DIED_WITH_SEVERAL(false),
     /** The consumer shut down cleanly before it acknowledged the message. */
-    TAKEN_BACK(false),
+    CONSUMER_CLOSED(false),
     /**
      * The consumer is alive but may never have received the message, because the response may have been lost. This is
      * assumed whenever the lease of a live push consumer expires.
      */
-    ANSWER_LOST(false);
+    RESPONSE_LOST(false);
 
-    final boolean usesAttempt;
+    final boolean countsAsAttempt;
 
-    DeliveryFailureKind(boolean usesAttempt) {
-        this.usesAttempt = usesAttempt;
+    DeliveryFailureKind(boolean countsAsAttempt) {
+        this.countsAsAttempt = countsAsAttempt;
     }
 
     /** Returns the reason that is recorded in the dead-letter message. */
     String reason() {
-        return this == REFUSED ? "refused by its consumer" : "not acknowledged in time";
+        return this == NACKED ? "refused by its consumer" : "not acknowledged in time";
     }
 }

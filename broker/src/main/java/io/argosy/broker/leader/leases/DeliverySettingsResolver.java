@@ -58,7 +58,7 @@ public record DeliverySettingsResolver(
      * has left.
      */
     Duration filterRetention(String group) {
-        return groupTable.settings(group).filterRetention().orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT);
+        return groupTable.settings(group).filterRetention().orElse(ConsumerGroupSettings.FILTER_RETENTION_DEFAULT);
     }
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. */
@@ -70,8 +70,8 @@ public record DeliverySettingsResolver(
      * Returns whether the broker slows down delivery to the consumer group when its consumers fail on every message.
      * See {@link FailingConsumerBackoff}.
      */
-    boolean backsOff(String group) {
-        return backoffEnabled.getAsBoolean() && groupTable.settings(group).waitsIfAllFail();
+    boolean isBackoffEnabled(String group) {
+        return backoffEnabled.getAsBoolean() && groupTable.settings(group).waitsIfAllMessagesFail();
     }
 
     /**
@@ -80,14 +80,14 @@ public record DeliverySettingsResolver(
      * @param node whether the client is RocketMQ's Node.js client. It requests far too short a delay because it
      *     confuses seconds with milliseconds, so the consumer group's retry delay is always enforced for it.
      */
-    public long delayMillis(String group, int attempt, long askedMillis, boolean node) {
+    public long retryDelayMillis(String group, int attempt, long requestedMillis, boolean node) {
         ConsumerGroupSettings own = groupTable.settings(group);
-        if (own.delays().isEmpty() && !node) {
-            return askedMillis;
+        if (own.retryDelays().isEmpty() && !node) {
+            return requestedMillis;
         }
-        List<Duration> delays = own.effectiveDelays();
+        List<Duration> delays = own.effectiveRetryDelays();
         Duration delay = delays.get(Math.max(0, Math.min(attempt, delays.size()) - 1));
-        return Math.max(askedMillis, delay.toMillis());
+        return Math.max(requestedMillis, delay.toMillis());
     }
 
     /**

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * on the event loop, except for {@link #status}. The state is not replicated.
  *
  * <p>The backoff starts once {@link #FAILED_MESSAGES_MIN} messages have failed and none has succeeded for
- * {@link #FAILING_MILLIS}. The group then receives only an occasional test message (a trial), which shows whether it
+ * {@link #FAILURE_PERIOD_MILLIS_MIN}. The group then receives only an occasional test message (a trial), which shows whether it
  * has recovered. Failures during the backoff do not count toward a message's attempt limit. The backoff ends with the
  * first acknowledgement, or when an operator disables it.
  */
@@ -33,7 +33,7 @@ public final class FailingConsumerBackoff {
      * How long a consumer group must fail on every message, counted from the first failure, before delivery to it is
      * slowed down.
      */
-    private static final long FAILING_MILLIS = 30_000;
+    private static final long FAILURE_PERIOD_MILLIS_MIN = 30_000;
 
     /**
      * While delivery to a failing consumer group is slowed down, the group gets one message per this interval, to test
@@ -55,15 +55,15 @@ public final class FailingConsumerBackoff {
      * the delay between them is the length of the outage so far, divided by this number. That gives fewer than 700
      * messages in three days, and fewer than 1,200 in a year.
      */
-    private static final int NEW_TRIAL_PARTS = 100;
+    private static final int NEW_MESSAGE_PROBE_DIVISOR = 100;
 
     /**
      * The status of a consumer group whose delivery is slowed down because all its messages fail.
      *
      * @param sinceMillis the time of the first failure, in epoch milliseconds
-     * @param rejected whether the last failure was a negative acknowledgement, as opposed to a timeout
+     * @param lastFailureWasNack whether the last failure was a negative acknowledgement, as opposed to a timeout
      */
-    public record BackoffStatus(long sinceMillis, boolean rejected) {}
+    public record BackoffStatus(long sinceMillis, boolean lastFailureWasNack) {}
 
     private record FailedMessage(int queueId, long offset) {}
 
@@ -82,11 +82,11 @@ public final class FailingConsumerBackoff {
      */
     private final Set<String> probedConsumers = new HashSet<>();
 
-    private boolean anotherIsPolling;
+    private boolean otherConsumerIsPolling;
     private long firstFailureMillis;
-    private long nextTrialMillis;
-    private long nextNewMillis;
-    private boolean nacked;
+    private long nextProbeMillis;
+    private long nextNewMessageProbeMillis;
+    private boolean lastFailureWasNack;
     private volatile Optional<BackoffStatus> status = Optional.empty();
 
     /** @param enabled whether the consumer group's settings allow delivery to be slowed down while all messages fail */
@@ -110,8 +110,8 @@ public final class FailingConsumerBackoff {
         if (failed.size() < FAILED_MESSAGES_MIN) {
             failed.add(new FailedMessage(queueId, offset));
         }
-        nacked = end == DeliveryFailureKind.REFUSED;
-        status = status.map(before -> new BackoffStatus(before.sinceMillis, nacked));
+        lastFailureWasNack = end == DeliveryFailureKind.NACKED;
+        status = status.map(before -> new BackoffStatus(before.sinceMillis, lastFailureWasNack));
     }
 
     /** Records an acknowledgement, which ends the backoff. */
@@ -131,13 +131,13 @@ public final class FailingConsumerBackoff {
             return false;
         }
         long failingMillis = monotonicMillis.getAsLong() - firstFailureMillis;
-        if (failingMillis < FAILING_MILLIS || !enabled.getAsBoolean()) {
+        if (failingMillis < FAILURE_PERIOD_MILLIS_MIN || !enabled.getAsBoolean()) {
             deactivate("its settings disable the backoff");
         } else if (status.isEmpty()) {
             long sinceMillis = clock.millis() - failingMillis;
-            status = Optional.of(new BackoffStatus(sinceMillis, nacked));
-            nextTrialMillis = monotonicMillis.getAsLong();
-            nextNewMillis = nextTrialMillis;
+            status = Optional.of(new BackoffStatus(sinceMillis, lastFailureWasNack));
+            nextProbeMillis = monotonicMillis.getAsLong();
+            nextNewMessageProbeMillis = nextProbeMillis;
             log.warn(
                     "all messages of a topic are failing in a consumer group: delivering one message every {}"
                             + " s until one succeeds group={} topic={} since={}",
@@ -153,7 +153,7 @@ public final class FailingConsumerBackoff {
         if (status.isPresent()) {
             status = Optional.empty();
             probedConsumers.clear();
-            anotherIsPolling = false;
+            otherConsumerIsPolling = false;
             log.info("a consumer group is no longer backing off: {} group={} topic={}", reason, group, topic);
         }
     }
@@ -172,16 +172,17 @@ public final class FailingConsumerBackoff {
      */
     boolean mayProbe(String clientId) {
         boolean hadOne = probedConsumers.contains(clientId);
-        anotherIsPolling |= !hadOne;
-        return monotonicMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherIsPolling ? REPROBE_DELAY_MILLIS : 0);
+        otherConsumerIsPolling |= !hadOne;
+        return monotonicMillis.getAsLong()
+                >= nextProbeMillis + (hadOne && otherConsumerIsPolling ? REPROBE_DELAY_MILLIS : 0);
     }
 
     /**
      * Returns whether a consumer group that fails on every message may get one more new message, to test whether it has
      * recovered. That message is delivered even if the group has reached its limit of unacknowledged messages.
      */
-    boolean mayHoldOneMore() {
-        return monotonicMillis.getAsLong() >= nextNewMillis;
+    boolean mayProbeWithNewMessage() {
+        return monotonicMillis.getAsLong() >= nextNewMessageProbeMillis;
     }
 
     /**
@@ -193,14 +194,14 @@ public final class FailingConsumerBackoff {
     void startProbe(String clientId, boolean isNew) {
         if (isNew) {
             long nowMillis = monotonicMillis.getAsLong();
-            nextNewMillis = nowMillis + (nowMillis - firstFailureMillis) / NEW_TRIAL_PARTS;
+            nextNewMessageProbeMillis = nowMillis + (nowMillis - firstFailureMillis) / NEW_MESSAGE_PROBE_DIVISOR;
         }
         if (probedConsumers.contains(clientId) || probedConsumers.size() == PROBED_CONSUMERS_MAX) {
             probedConsumers.clear();
         }
         probedConsumers.add(clientId);
-        anotherIsPolling = false;
-        nextTrialMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;
+        otherConsumerIsPolling = false;
+        nextProbeMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;
     }
 
     /**
@@ -208,7 +209,7 @@ public final class FailingConsumerBackoff {
      * for a failing consumer group, so allow the next test immediately.
      */
     void cancelProbe() {
-        nextTrialMillis = Math.min(nextTrialMillis, monotonicMillis.getAsLong() - REPROBE_DELAY_MILLIS);
+        nextProbeMillis = Math.min(nextProbeMillis, monotonicMillis.getAsLong() - REPROBE_DELAY_MILLIS);
     }
 
     /**
@@ -216,6 +217,6 @@ public final class FailingConsumerBackoff {
      * one now.
      */
     long millisUntilProbe() {
-        return nextTrialMillis - monotonicMillis.getAsLong();
+        return nextProbeMillis - monotonicMillis.getAsLong();
     }
 }

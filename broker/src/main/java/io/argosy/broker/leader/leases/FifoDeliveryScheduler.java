@@ -24,7 +24,7 @@ import java.util.function.LongPredicate;
  * unblocked, its lowest offsets are delivered next. Runs on the event loop.
  *
  * <p>The queue's index is scanned for message groups once, up to {@link #scanEndOffset}, and only as far as needed to find
- * unblocked groups. Each group keeps only its next few undelivered offsets in memory (field {@code window}). Its other
+ * unblocked groups. Each group keeps only its next few undelivered offsets in memory (field {@code offsetWindow}). Its other
  * messages are only counted (field {@code uncachedCount}), and are found by a rescan from offset {@code refillOffset} when those
  * offsets are used up. A blocked group thus takes constant memory and does not delay other groups. For each undelivered
  * offset of a group below {@code scanEndOffset}:
@@ -36,10 +36,10 @@ import java.util.function.LongPredicate;
 final class FifoDeliveryScheduler {
 
     /** The number of undelivered offsets that are initially cached for each message group. */
-    static final int WINDOW = 32;
+    static final int OFFSET_WINDOW_INITIAL_SIZE = 32;
 
     /** The maximum size of a refilled window. A response holds at most this many messages, too. */
-    static final int WINDOW_MAX = 1024;
+    static final int OFFSET_WINDOW_SIZE_MAX = 1024;
 
     /** Scanning ahead stops once this many message groups have a message ready for delivery. */
     private static final int READY_GROUPS_TARGET = 1024;
@@ -51,7 +51,7 @@ final class FifoDeliveryScheduler {
     private static final int SCAN_MESSAGES = 4096;
 
     /** The estimated heap bytes for one message group, excluding its window. */
-    private static final int GROUP_BYTES = 144;
+    private static final int BYTES_PER_MESSAGE_GROUP = 144;
 
     private static final int IN_FLIGHT_BYTES = 64;
     private static final long[] NO_OFFSETS = {};
@@ -66,7 +66,7 @@ final class FifoDeliveryScheduler {
          * The next offsets to deliver for this message group, in ascending order, at array indexes {@code head} to
          * {@code tail - 1}. Offsets are removed lazily, so some may already be acknowledged or in flight.
          */
-        private long[] window = NO_OFFSETS;
+        private long[] offsetWindow = NO_OFFSETS;
 
         private int head;
         private int tail;
@@ -88,46 +88,46 @@ final class FifoDeliveryScheduler {
         List<Long> nextOffsets(int max) {
             List<Long> next = new ArrayList<>();
             for (int i = head; i < tail && next.size() < max; i++) {
-                if (!isNotPending(window[i])) {
-                    next.add(window[i]);
+                if (!isNotPending(offsetWindow[i])) {
+                    next.add(offsetWindow[i]);
                 }
             }
             return next;
         }
 
         private void append(long offset) {
-            if (tail == window.length) {
-                long[] old = window;
-                if (2 * size() >= window.length) {
-                    resize(new long[Math.max(2, 2 * window.length)]);
+            if (tail == offsetWindow.length) {
+                long[] old = offsetWindow;
+                if (2 * size() >= offsetWindow.length) {
+                    resize(new long[Math.max(2, 2 * offsetWindow.length)]);
                 }
-                System.arraycopy(old, head, window, 0, size());
+                System.arraycopy(old, head, offsetWindow, 0, size());
                 tail -= head;
                 head = 0;
             }
-            window[tail++] = offset;
+            offsetWindow[tail++] = offset;
         }
 
         private void insert(long offset) {
-            int found = Arrays.binarySearch(window, head, tail, offset);
+            int found = Arrays.binarySearch(offsetWindow, head, tail, offset);
             if (found < 0) {
                 int rank = -found - 1 - head;
                 append(offset);
-                System.arraycopy(window, head + rank, window, head + rank + 1, size() - 1 - rank);
-                window[head + rank] = offset;
+                System.arraycopy(offsetWindow, head + rank, offsetWindow, head + rank + 1, size() - 1 - rank);
+                offsetWindow[head + rank] = offset;
             }
         }
 
         private void remove(long offset) {
-            int found = Arrays.binarySearch(window, head, tail, offset);
+            int found = Arrays.binarySearch(offsetWindow, head, tail, offset);
             if (found >= 0) {
-                System.arraycopy(window, head, window, head + 1, found - head);
+                System.arraycopy(offsetWindow, head, offsetWindow, head + 1, found - head);
                 head++;
             }
         }
 
         private void prune() {
-            while (head < tail && isNotPending(window[head])) {
+            while (head < tail && isNotPending(offsetWindow[head])) {
                 head++;
             }
             if (head == tail) {
@@ -138,18 +138,18 @@ final class FifoDeliveryScheduler {
         }
 
         private void resize(long[] to) {
-            long more = (long) Long.BYTES * (to.length - window.length);
+            long more = (long) Long.BYTES * (to.length - offsetWindow.length);
             windowBytes += more;
             memory.charge(more);
-            window = to;
+            offsetWindow = to;
         }
     }
 
-    private final LongPredicate acked;
+    private final LongPredicate isAcked;
     private final MemoryCharge memory;
     private final Map<Integer, PendingGroup> groupsByHash = new HashMap<>();
     /** The messages that are with a consumer or in a retry delay, by offset, each with the group that it blocks. */
-    private final NavigableMap<Long, PendingGroup> inFlight = new TreeMap<>();
+    private final NavigableMap<Long, PendingGroup> groupsByInFlightOffset = new TreeMap<>();
     /** The offsets of in-flight messages whose message group has not been looked up yet. */
     private final NavigableSet<Long> unclassifiedOffsets = new TreeSet<>();
 
@@ -157,7 +157,7 @@ final class FifoDeliveryScheduler {
     /** The message groups that have undelivered messages but an empty window. */
     private final Set<PendingGroup> groupsToRefill = new LinkedHashSet<>();
 
-    private int trackedCount;
+    private int trackedGroupCount;
     private long scanEndOffset;
     private Optional<ScanRange> scan = Optional.empty();
     private boolean rescanned;
@@ -166,9 +166,9 @@ final class FifoDeliveryScheduler {
 
     private long windowBytes;
 
-    FifoDeliveryScheduler(long begin, LongPredicate acked, MemoryCharge memory) {
+    FifoDeliveryScheduler(long begin, LongPredicate isAcked, MemoryCharge memory) {
         this.scanEndOffset = begin;
-        this.acked = acked;
+        this.isAcked = isAcked;
         this.memory = memory;
     }
 
@@ -179,7 +179,7 @@ final class FifoDeliveryScheduler {
 
     /** Returns whether the message is acknowledged, leased, or matches no connected consumer's filter. */
     private boolean isNotPending(long offset) {
-        return acked.test(offset) || inFlight.containsKey(offset);
+        return isAcked.test(offset) || groupsByInFlightOffset.containsKey(offset);
     }
 
     // ---- scanning ----
@@ -201,7 +201,7 @@ final class FifoDeliveryScheduler {
 
     /** Returns whether there is enough memory to track more message groups (ordering keys). */
     boolean hasMemory() {
-        return trackedCount < TRACKED_GROUPS_MIN || !memory.isFull();
+        return trackedGroupCount < TRACKED_GROUPS_MIN || !memory.isFull();
     }
 
     /**
@@ -250,7 +250,7 @@ final class FifoDeliveryScheduler {
             scanIsStale = false;
             return;
         }
-        int windowMax = memory.isFull() ? WINDOW : WINDOW_MAX;
+        int windowMax = memory.isFull() ? OFFSET_WINDOW_INITIAL_SIZE : OFFSET_WINDOW_SIZE_MAX;
         long to = Math.max(from, first + hashes.size());
         boolean ahead = from <= scanEndOffset;
         for (long offset : List.copyOf(unclassifiedOffsets.subSet(first, to))) {
@@ -258,7 +258,7 @@ final class FifoDeliveryScheduler {
             memory.release(IN_FLIGHT_BYTES);
             PendingGroup group = group(hashes.get((int) (offset - first)));
             markInFlight(group, offset);
-            reclassify(group);
+            onGroupChanged(group);
         }
         for (int i = 0; i < hashes.size(); i++) {
             long offset = first + i;
@@ -279,7 +279,7 @@ final class FifoDeliveryScheduler {
                 group.refillOffset = to;
                 group.uncachedCount = to >= scanEndOffset ? 0 : group.uncachedCount;
             }
-            reclassify(group);
+            onGroupChanged(group);
         }
     }
 
@@ -288,13 +288,13 @@ final class FifoDeliveryScheduler {
      * offset. This is needed when a new consumer filter may match messages that were passed over before.
      */
     void reset(long base) {
-        unclassifiedOffsets.addAll(inFlight.keySet());
-        inFlight.clear();
+        unclassifiedOffsets.addAll(groupsByInFlightOffset.keySet());
+        groupsByInFlightOffset.clear();
         groupsByHash.clear();
         readyGroups.clear();
         groupsToRefill.clear();
-        memory.release((long) GROUP_BYTES * trackedCount + windowBytes);
-        trackedCount = 0;
+        memory.release((long) BYTES_PER_MESSAGE_GROUP * trackedGroupCount + windowBytes);
+        trackedGroupCount = 0;
         windowBytes = 0;
         scanEndOffset = base;
         scanIsStale = scan.isPresent();
@@ -305,22 +305,22 @@ final class FifoDeliveryScheduler {
     }
 
     private PendingGroup newGroup(int hash) {
-        trackedCount++;
-        memory.charge(GROUP_BYTES);
+        trackedGroupCount++;
+        memory.charge(BYTES_PER_MESSAGE_GROUP);
         return new PendingGroup(hash);
     }
 
     private void removeGroup(PendingGroup group) {
         if (!group.removed) {
             group.removed = true;
-            trackedCount--;
-            memory.release(GROUP_BYTES);
+            trackedGroupCount--;
+            memory.release(BYTES_PER_MESSAGE_GROUP);
             groupsByHash.remove(group.hash, group);
         }
     }
 
     private void addScannedOffset(PendingGroup group, long offset) {
-        if (group.uncachedCount == 0 && group.size() < WINDOW) {
+        if (group.uncachedCount == 0 && group.size() < OFFSET_WINDOW_INITIAL_SIZE) {
             group.append(offset);
             enqueueIfReady(group);
             return;
@@ -367,7 +367,7 @@ final class FifoDeliveryScheduler {
             }
             readyGroups.pollFirst();
             first.inReadyQueue = false;
-            reclassify(first);
+            onGroupChanged(first);
         }
         return false;
     }
@@ -389,15 +389,15 @@ final class FifoDeliveryScheduler {
      */
     OptionalLong selectNewest(LongPredicate accepted) {
         Optional<PendingGroup> newest = readyGroups.stream()
-                .filter(group -> isReady(group) && accepted.test(group.window[group.head]))
-                .max(Comparator.comparingLong(group -> group.window[group.head]));
+                .filter(group -> isReady(group) && accepted.test(group.offsetWindow[group.head]))
+                .max(Comparator.comparingLong(group -> group.offsetWindow[group.head]));
         if (newest.isEmpty()) {
             return OptionalLong.empty();
         }
         PendingGroup group = newest.get();
         readyGroups.removeLastOccurrence(group);
         readyGroups.addFirst(group);
-        return OptionalLong.of(group.window[group.head]);
+        return OptionalLong.of(group.offsetWindow[group.head]);
     }
 
     /** Takes back groups from {@link #pollReadyGroup} from which nothing was delivered. */
@@ -420,12 +420,12 @@ final class FifoDeliveryScheduler {
     void onDelivered(PendingGroup group, long offset) {
         group.remove(offset);
         markInFlight(group, offset);
-        reclassify(group);
+        onGroupChanged(group);
     }
 
     private void markInFlight(PendingGroup group, long offset) {
         group.inFlightCount++;
-        inFlight.put(offset, group);
+        groupsByInFlightOffset.put(offset, group);
         memory.charge(IN_FLIGHT_BYTES);
     }
 
@@ -434,7 +434,7 @@ final class FifoDeliveryScheduler {
         PendingGroup group = groupsByHash.get(hash);
         return group == null || group.inFlightCount == 0
                 ? OptionalLong.empty()
-                : inFlight.entrySet().stream()
+                : groupsByInFlightOffset.entrySet().stream()
                         .filter(entry -> entry.getValue() == group)
                         .mapToLong(Map.Entry::getKey)
                         .filter(held -> held != offset)
@@ -443,14 +443,14 @@ final class FifoDeliveryScheduler {
 
     /** Records that a message is with a consumer or in a retry delay, and so blocks its message group. */
     void block(long offset) {
-        if (!inFlight.containsKey(offset) && unclassifiedOffsets.add(offset)) {
+        if (!groupsByInFlightOffset.containsKey(offset) && unclassifiedOffsets.add(offset)) {
             memory.charge(IN_FLIGHT_BYTES);
         }
     }
 
     /** Records that an in-flight message is ready for redelivery, so that its message group continues with it. */
     void unblock(long offset) {
-        PendingGroup group = inFlight.remove(offset);
+        PendingGroup group = groupsByInFlightOffset.remove(offset);
         if (group != null) {
             memory.release(IN_FLIGHT_BYTES);
             group.inFlightCount--;
@@ -459,7 +459,7 @@ final class FifoDeliveryScheduler {
             } else if (offset < scanEndOffset) {
                 group.uncachedCount++;
             }
-            reclassify(group);
+            onGroupChanged(group);
         } else if (unclassifiedOffsets.remove(offset)) {
             // The ordering key of this in-flight message was never looked up, so there is no key to unblock. Only
             // release the memory. If an earlier scan of the queue found the message, it is still listed for delivery.
@@ -469,7 +469,7 @@ final class FifoDeliveryScheduler {
 
     /** Unblocks the groups of the acknowledged or deleted offsets [first, limit). Windows are pruned lazily. */
     void onAcked(long first, long limit) {
-        NavigableMap<Long, PendingGroup> ended = inFlight.subMap(first, true, limit, false);
+        NavigableMap<Long, PendingGroup> ended = groupsByInFlightOffset.subMap(first, true, limit, false);
         NavigableSet<Long> endedUnclassified = unclassifiedOffsets.subSet(first, true, limit, false);
         if (!endedUnclassified.isEmpty()) {
             memory.release((long) IN_FLIGHT_BYTES * endedUnclassified.size());
@@ -479,12 +479,12 @@ final class FifoDeliveryScheduler {
             PendingGroup group = ended.pollFirstEntry().getValue();
             memory.release(IN_FLIGHT_BYTES);
             group.inFlightCount--;
-            reclassify(group);
+            onGroupChanged(group);
         }
     }
 
     /** Queues a changed message group for delivery, marks it for a refill, or drops it if it has no messages. */
-    private void reclassify(PendingGroup group) {
+    private void onGroupChanged(PendingGroup group) {
         group.prune();
         if (group.size() > 0) {
             groupsToRefill.remove(group);

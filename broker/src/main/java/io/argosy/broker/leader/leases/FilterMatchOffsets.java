@@ -21,7 +21,7 @@ final class FilterMatchOffsets {
     boolean scanning;
 
     private final MemoryCharge memory;
-    private final OffsetSet matching = new OffsetSet();
+    private final OffsetSet matchingOffsets = new OffsetSet();
     private long chargedBytes;
     private boolean dropped;
     private long startOffset;
@@ -49,12 +49,12 @@ final class FilterMatchOffsets {
     }
 
     boolean matches(long offset) {
-        return filter.matchesAll() || matching.contains(offset);
+        return filter.matchesAll() || matchingOffsets.contains(offset);
     }
 
     /** Returns the lowest matching offset that has not been delivered to a client with this filter. */
     OptionalLong nextUndelivered() {
-        return matching.next(cursor);
+        return matchingOffsets.next(cursor);
     }
 
     void onDelivered(long offset) {
@@ -68,7 +68,7 @@ final class FilterMatchOffsets {
     long nextMatch(long from, long limit) {
         return from < startOffset || filter.matchesAll()
                 ? Math.min(from, limit)
-                : Math.min(matching.next(from).orElse(limit), limit);
+                : Math.min(matchingOffsets.next(from).orElse(limit), limit);
     }
 
     /**
@@ -98,9 +98,9 @@ final class FilterMatchOffsets {
     void onScanned(long upTo, List<Long> found) {
         scanning = false;
         if (!dropped) {
-            found.forEach(offset -> matching.add(offset, offset + 1));
+            found.forEach(offset -> matchingOffsets.add(offset, offset + 1));
             scanEndOffset = Math.max(scanEndOffset, upTo);
-            count();
+            updateMemoryCharge();
         }
     }
 
@@ -109,7 +109,7 @@ final class FilterMatchOffsets {
      * message that does not match this filter is still unacknowledged.
      */
     void removeAcked(QueueProgress progress) {
-        removeBelow(progress.base());
+        removeBelow(progress.baseOffset());
         if (!filter.matchesAll()) {
             // Move the scan position past acknowledged messages, which need not be tested against the filter.
             scanEndOffset = progress.nextUnacked(scanEndOffset);
@@ -117,11 +117,11 @@ final class FilterMatchOffsets {
         long first = lowestMatch();
         long next = first;
         while (next < scanEndOffset && progress.isAcked(next)) {
-            next = matching.next(next + 1).orElse(scanEndOffset);
+            next = matchingOffsets.next(next + 1).orElse(scanEndOffset);
         }
         if (next > first) {
-            matching.removeBelow(next);
-            count();
+            matchingOffsets.removeBelow(next);
+            updateMemoryCharge();
         }
     }
 
@@ -130,7 +130,7 @@ final class FilterMatchOffsets {
      * if there is none.
      */
     long lowestMatch() {
-        return matching.next(startOffset).orElse(scanEndOffset);
+        return matchingOffsets.next(startOffset).orElse(scanEndOffset);
     }
 
     /** Forgets the matching offsets below {@code offset}, to free their memory once they are no longer needed. */
@@ -141,8 +141,8 @@ final class FilterMatchOffsets {
         startOffset = offset;
         scanEndOffset = Math.max(scanEndOffset, startOffset);
         cursor = Math.max(cursor, startOffset);
-        matching.removeBelow(startOffset);
-        count();
+        matchingOffsets.removeBelow(startOffset);
+        updateMemoryCharge();
     }
 
     /**
@@ -151,12 +151,12 @@ final class FilterMatchOffsets {
      */
     void drop() {
         dropped = true;
-        matching.removeBelow(Long.MAX_VALUE);
-        count();
+        matchingOffsets.removeBelow(Long.MAX_VALUE);
+        updateMemoryCharge();
     }
 
-    private void count() {
-        memory.charge(matching.bytes() - chargedBytes);
-        chargedBytes = matching.bytes();
+    private void updateMemoryCharge() {
+        memory.charge(matchingOffsets.memoryBytes() - chargedBytes);
+        chargedBytes = matchingOffsets.memoryBytes();
     }
 }

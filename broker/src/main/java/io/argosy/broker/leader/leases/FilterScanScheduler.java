@@ -50,7 +50,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private Optional<SubscriptionFilters.ActiveFilters> activeFilters = Optional.empty();
 
     private Set<MessageFilter> requestedFilters = Set.of();
-    private long audienceUntilNanos;
+    private long filterCacheExpiryNanos;
     private boolean scheduled;
 
     FilterScanScheduler(LeaseContext context, String group, TopicView topic) {
@@ -59,7 +59,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
         this.offlineFilters = new OfflineFilterTracker(context, group, topic.topicId());
         this.group = group;
         this.topic = topic;
-        this.audienceUntilNanos = loop.nanoTime();
+        this.filterCacheExpiryNanos = loop.nanoTime();
     }
 
     void attach(LeaderSubscriptions.ActiveSubscription to) {
@@ -67,8 +67,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void onUnfilteredUse() {
-        offlineFilters.onUnfilteredUse();
+    public void onUnfilteredSubscription() {
+        offlineFilters.onUnfilteredSubscription();
     }
 
     @Override
@@ -81,14 +81,14 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
         }
         reevaluateSoon();
         Set<MessageFilter> newest = new HashSet<>(askedNow);
-        if (loop.nanoTime() - audienceUntilNanos >= 0 || !newest.equals(requestedFilters)) {
+        if (loop.nanoTime() - filterCacheExpiryNanos >= 0 || !newest.equals(requestedFilters)) {
             requestedFilters = newest;
             Optional<Set<MessageFilter>> living = context.liveness().filters(group, topic.name());
             Set<MessageFilter> present = new HashSet<>(living.orElse(Set.of()));
             present.addAll(requestedFilters);
             Set<MessageFilter> absent = offlineFilters.update(present, living.isPresent());
             activeFilters = living.map(known -> new SubscriptionFilters.ActiveFilters(present, absent));
-            audienceUntilNanos = loop.nanoTime() + FILTER_CACHE_NANOS;
+            filterCacheExpiryNanos = loop.nanoTime() + FILTER_CACHE_NANOS;
         }
         return activeFilters;
     }
@@ -129,10 +129,11 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     }
 
     @Override
-    public void scanGroups(int queueId, long from, long limit) {
+    public void scanMessageGroups(int queueId, long from, long limit) {
         context.workers().execute(() -> {
             try {
-                FilterScanner.GroupHashes sight = context.scanner().groups(topic.topicId(), queueId, from, limit);
+                FilterScanner.GroupHashes sight =
+                        context.scanner().readMessageGroupHashes(topic.topicId(), queueId, from, limit);
                 loop.execute(() -> runIfOpen(opened -> {
                     opened.subscription.onGroupsScanned(
                             queueId, sight.minOffset(), sight.firstOffset(), sight.hashes());
@@ -147,7 +148,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                         queueId,
                         e);
                 loop.execute(() -> loop.scheduleAt(
-                        loop.nanoTime() + RETRY_NANOS, () -> runIfOpen(opened -> scanGroups(queueId, from, limit))));
+                        loop.nanoTime() + RETRY_NANOS,
+                        () -> runIfOpen(opened -> scanMessageGroups(queueId, from, limit))));
             }
         });
     }

@@ -62,11 +62,12 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
      * Reads the hash of each message's message group (ordering key) from the queue index, for a range of offsets. Must
      * be called on a worker thread.
      */
-    GroupHashes groups(int topicId, int queueId, long from, long limit) {
+    GroupHashes readMessageGroupHashes(int topicId, int queueId, long from, long limit) {
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
         int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_BATCH_SIZE);
-        long end = queueMessages.groups(topicId, queueId, first, maxCount, (offset, hash) -> hashes.add(hash));
+        long end = queueMessages.visitMessageGroupHashes(
+                topicId, queueId, first, maxCount, (offset, hash) -> hashes.add(hash));
         // Compute the first offset backward from the end, because retention may have deleted the first messages of the
         // range in the meantime.
         return new GroupHashes(queueMessages.minOffset(topicId, queueId), end - hashes.size(), hashes);
@@ -160,7 +161,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                 scannedOffset = end;
                 return;
             }
-            long end = queueMessages.tags(
+            long end = queueMessages.visitTagHashes(
                     topicId,
                     queueId,
                     scannedOffset,

@@ -245,7 +245,7 @@ public final class LeaderSubscriptions {
 
     private long nonceCounter;
     private final List<DeferredRequest> deferredRequests = new ArrayList<>();
-    private Runnable onEnd = () -> {};
+    private Runnable onStoppedServing = () -> {};
     private final ConsumerCrashTracker consumers;
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
@@ -257,7 +257,7 @@ public final class LeaderSubscriptions {
     /** The subscriptions that {@link #suspend} has suspended, each with its waiting requests. */
     private final Map<GroupTopicKey, List<DeferredRequest>> suspendedRequests = new HashMap<>();
 
-    private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
+    private Optional<CompletableFuture<Void>> leadershipConfirmation = Optional.empty();
 
     public LeaderSubscriptions(LeaseContext context, ExhaustedListener exhaustedListener) {
         this.context = context;
@@ -272,12 +272,12 @@ public final class LeaderSubscriptions {
 
     /** Sets the listener that runs after this replica has stopped serving consumers and discarded their state. */
     public void onEnd(Runnable listener) {
-        onEnd = listener;
+        onStoppedServing = listener;
     }
 
     public void onLeadershipChanged(LeadershipView.View view) {
         if (state != State.FOLLOWING && (!view.isLeader() || view.term() != term)) {
-            end();
+            stopServing();
         }
         if (state == State.FOLLOWING && view.isLeader()) {
             state = State.CONFIRMING;
@@ -291,7 +291,7 @@ public final class LeaderSubscriptions {
     /** Discards the in-memory state. A leader then confirms its leadership and reloads the replicated state. */
     public void restart(LeadershipView.View view) {
         if (state != State.FOLLOWING) {
-            end();
+            stopServing();
             onLeadershipChanged(view);
         }
     }
@@ -323,16 +323,16 @@ public final class LeaderSubscriptions {
      * leader. All calls in one event loop iteration share a single Raft ReadIndex request.
      */
     public CompletableFuture<Void> confirmation() {
-        if (confirmation.isEmpty()) {
-            confirmation = Optional.of(new CompletableFuture<>());
+        if (leadershipConfirmation.isEmpty()) {
+            leadershipConfirmation = Optional.of(new CompletableFuture<>());
         }
-        return confirmation.get();
+        return leadershipConfirmation.get();
     }
 
-    /** Starts one ReadIndex request for all callers of {@link #confirmation}. Called after each loop iteration. */
+    /** Starts one ReadIndex request for all callers of {@link #leadershipConfirmation}. Called after each loop iteration. */
     public void flushReadIndex() {
         long confirmed = term;
-        confirmation.ifPresent(waiting -> readIndex(failure -> {
+        leadershipConfirmation.ifPresent(waiting -> readIndex(failure -> {
             if (failure.isPresent()) {
                 waiting.completeExceptionally(failure.get());
             } else if (context.leadership().view().term() != confirmed) {
@@ -343,7 +343,7 @@ public final class LeaderSubscriptions {
                 waiting.complete(null);
             }
         }));
-        confirmation = Optional.empty();
+        leadershipConfirmation = Optional.empty();
     }
 
     /** Creates the consumer group in the background if it does not exist. */
@@ -412,7 +412,7 @@ public final class LeaderSubscriptions {
      * reload it too, but a busy consumer may not poll soon enough.
      */
     private void reloadToConfirmLeases(GroupTopicKey key, SubscriptionTermState termState) {
-        boolean hasLeases = groupTable.copyOf(key.group, key.topicId).values().stream()
+        boolean hasLeases = groupTable.copyProgress(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
         context.topics()
                 .topic(key.topicId)
@@ -538,7 +538,7 @@ public final class LeaderSubscriptions {
      */
     public void reopen(GroupTopicKey key) {
         if (suspend(key)) {
-            replicator.onCommit(outcome -> resumeOnceStored(key, outcome));
+            replicator.onCommit(outcome -> resumeAfterCommit(key, outcome));
         }
     }
 
@@ -547,9 +547,9 @@ public final class LeaderSubscriptions {
      * log was too busy to commit them, this method waits again. Resuming earlier would let a request load outdated
      * offsets.
      */
-    public void resumeOnceStored(GroupTopicKey key, CommandProposer.Outcome<?> outcome) {
+    public void resumeAfterCommit(GroupTopicKey key, CommandProposer.Outcome<?> outcome) {
         if (outcome.isBusy()) {
-            replicator.onCommit(later -> resumeOnceStored(key, later));
+            replicator.onCommit(later -> resumeAfterCommit(key, later));
         } else {
             resume(key);
         }
@@ -592,13 +592,13 @@ public final class LeaderSubscriptions {
         log.info("serving consumers term={}", term);
         state = State.LEADING;
         startMillis = clock.millis();
-        graceEndMillis = startMillis + LeaseRenewalTerms.LEASE.toMillis();
+        graceEndMillis = startMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis();
         List<DeferredRequest> waiting = List.copyOf(deferredRequests);
         deferredRequests.clear();
         waiting.forEach(call -> call.onLeader.run());
     }
 
-    private void end() {
+    private void stopServing() {
         log.info("stopped serving consumers term={}", term);
         state = State.FOLLOWING;
         List<ActiveSubscription> closing = List.copyOf(subscriptions.values());
@@ -618,7 +618,7 @@ public final class LeaderSubscriptions {
             active.onOpenCallbacks.forEach(Runnable::run);
             active.waiters.forEach(WaitingRequest::notLeader);
         });
-        onEnd.run();
+        onStoppedServing.run();
     }
 
     /**
@@ -628,18 +628,18 @@ public final class LeaderSubscriptions {
      */
     private ActiveSubscription load(GroupTopicKey key, TopicView known) {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
-        Map<Integer, QueueProgress> progress = groupTable.copyOf(key.group, key.topicId);
+        Map<Integer, QueueProgress> progress = groupTable.copyProgress(key.group, key.topicId);
         FilterScanScheduler filterScans = new FilterScanScheduler(context, key.group, topic);
         if (policies.retainsFilters()
                 && progress.values().stream().anyMatch(QueueProgress::opened)
                 && groupTable.retainedFilters(key.group, key.topicId).isEmpty()) {
             // Filters are stored only once some member of a consumer group uses one. This consumer group has read the
             // topic but has no stored filter, so its members must have subscribed to all messages.
-            filterScans.onUnfilteredUse();
+            filterScans.onUnfilteredSubscription();
         }
         LeaseTable.ProgressJournal journal = (queue, change) -> {
             if (change instanceof ProgressChange.Acked) {
-                replicator.now(queue, change);
+                replicator.enqueueUrgently(queue, change);
             } else {
                 replicator.enqueue(queue, change);
             }
@@ -650,7 +650,7 @@ public final class LeaderSubscriptions {
                 first -> new SubscriptionTermState(new FailingConsumerBackoff(
                         key.group,
                         topic.name(),
-                        () -> policies.backsOff(key.group),
+                        () -> policies.isBackoffEnabled(key.group),
                         consumers::monotonicMillis,
                         clock)));
         SubscriptionDispatcher subscription = new SubscriptionDispatcher(
@@ -665,7 +665,7 @@ public final class LeaderSubscriptions {
                 attemptLimit,
                 termState.backoff,
                 consumers);
-        subscription.leases.handlesFrom(groupTable.handlesFrom(key.group));
+        subscription.leases.setMinHandleNonce(groupTable.minValidHandleNonce(key.group));
         ActiveSubscription active = new ActiveSubscription(key, topic.name(), subscription, termState);
         attemptLimit.active = Optional.of(active);
         filterScans.attach(active);
@@ -684,26 +684,26 @@ public final class LeaderSubscriptions {
     private final class GroupAttemptLimit implements LeaseTable.AttemptLimit {
 
         private final String group;
-        private final boolean ofDeadLetters;
+        private final boolean isDeadLetterTopic;
         private Optional<ActiveSubscription> active = Optional.empty();
 
-        GroupAttemptLimit(String group, boolean ofDeadLetters) {
+        GroupAttemptLimit(String group, boolean isDeadLetterTopic) {
             this.group = group;
-            this.ofDeadLetters = ofDeadLetters;
+            this.isDeadLetterTopic = isDeadLetterTopic;
         }
 
         @Override
         public boolean isLastAttempt(int attempt) {
-            return !ofDeadLetters && policies.isLastAttempt(group, attempt);
+            return !isDeadLetterTopic && policies.isLastAttempt(group, attempt);
         }
 
         @Override
-        public void failed(GroupQueueKey queue, long offset, Lease lease, String reason) {
+        public void onAttemptsExhausted(GroupQueueKey queue, long offset, Lease lease, String reason) {
             exhaustedListener.accept(active.orElseThrow(), queue, offset, lease, reason);
         }
     }
 
-    private record QueueSnapshot(int queueId, QueueProgress progress, long endOffset, long start) {}
+    private record QueueSnapshot(int queueId, QueueProgress progress, long endOffset, long startOffset) {}
 
     private List<QueueSnapshot> readQueues(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
         List<QueueSnapshot> found = new ArrayList<>();
@@ -728,10 +728,10 @@ public final class LeaderSubscriptions {
         if (active.closed) {
             return;
         }
-        found.forEach(
-                queue -> active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, queue.start));
+        found.forEach(queue ->
+                active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, queue.startOffset));
         if (latest) {
-            openOnceStored(active);
+            openAfterStartOffsetsCommit(active);
         } else {
             onOpened(active);
         }
@@ -741,12 +741,12 @@ public final class LeaderSubscriptions {
      * Starts delivering to a consumer group that begins at the latest message, but only after its start offsets are
      * committed. Otherwise the next leader could choose later start offsets and skip messages.
      */
-    private void openOnceStored(ActiveSubscription active) {
+    private void openAfterStartOffsetsCommit(ActiveSubscription active) {
         replicator.onCommit(outcome -> {
             if (outcome.isDone()) {
                 onOpened(active);
             } else if (outcome.isBusy()) {
-                openOnceStored(active);
+                openAfterStartOffsetsCommit(active);
             } // Otherwise the leadership is ending, and there is nothing to open.
         });
     }
@@ -758,10 +758,10 @@ public final class LeaderSubscriptions {
         active.pendingEndOffsets.forEach(active::advanceEndOffset);
         active.pendingEndOffsets.clear();
         LeaseTable leases = active.subscription.leases;
-        leases.markInheritedMaybeLost(startMillis);
+        leases.markInheritedLeasesMaybeUndelivered(startMillis);
         if (!active.termState.leasesAdjusted) {
             active.termState.leasesAdjusted = true;
-            leases.pushLeases.adjustInherited(startMillis, graceEndMillis);
+            leases.pushLeases.adjustPreviousTermLeases(startMillis, graceEndMillis);
         }
         // Catch up on disconnections that happened while this delivery state was not in memory, for example during an
         // offset reset. Messages recently sent to those clients may be lost, so their leases are shortened.

@@ -29,7 +29,7 @@ final class LeaseIndex {
     private static final int STRING_OVERHEAD_BYTES = 48;
 
     private final MemoryCharge memory;
-    private final MemoryCharge failures;
+    private final MemoryCharge failureTextMemory;
     /** The messages whose lease has not expired, ordered by expiry time. */
     private final NavigableSet<UnackedMessage> activeLeases = new TreeSet<>(BY_EXPIRY);
 
@@ -39,14 +39,14 @@ final class LeaseIndex {
 
     LeaseIndex(LeaderMemoryBudget memory) {
         this.memory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES));
-        this.failures = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS));
+        this.failureTextMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS));
     }
 
     void add(UnackedMessage delivery) {
         Lease lease = delivery.lease;
         count++;
         memory.charge(LeaseTable.BYTES_PER_LEASE);
-        failures.charge(failureBytes(lease));
+        failureTextMemory.charge(failureTextBytes(lease));
         activeLeases.add(delivery);
         if (lease.attemptKey() != 0) {
             messagesByAttempt
@@ -66,7 +66,7 @@ final class LeaseIndex {
         Lease lease = delivery.lease;
         count--;
         memory.release(LeaseTable.BYTES_PER_LEASE);
-        failures.release(failureBytes(lease));
+        failureTextMemory.release(failureTextBytes(lease));
         activeLeases.remove(delivery);
         if (lease.attemptKey() != 0) {
             messagesByAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
@@ -83,7 +83,7 @@ final class LeaseIndex {
      * Estimates the heap bytes of the failure reason that a consumer reported for a message. The text is held twice, in
      * the leader's lease table and in the replicated state, usually at one byte per character.
      */
-    private static int failureBytes(Lease lease) {
+    private static int failureTextBytes(Lease lease) {
         return lease.failure().isEmpty()
                 ? 0
                 : 2 * (STRING_OVERHEAD_BYTES + lease.failure().length());
@@ -122,7 +122,7 @@ final class LeaseIndex {
      * Returns the messages whose lease has not expired and that satisfy the predicate. The list is a copy, so the
      * caller may change leases while it iterates.
      */
-    List<UnackedMessage> unexpired(Predicate<UnackedMessage> chosen) {
+    List<UnackedMessage> unexpiredMessages(Predicate<UnackedMessage> chosen) {
         return activeLeases.stream().filter(chosen).toList();
     }
 
@@ -131,7 +131,7 @@ final class LeaseIndex {
         return new LinkedHashSet<>(autoRenewCounts.keySet());
     }
 
-    boolean hasAutoRenewing(String clientId) {
+    boolean hasAutoRenewingLeases(String clientId) {
         return autoRenewCounts.containsKey(clientId);
     }
 
@@ -141,7 +141,7 @@ final class LeaseIndex {
 
     void chargeTo(String user) {
         memory.chargeTo(user);
-        failures.chargeTo(user);
+        failureTextMemory.chargeTo(user);
     }
 
     /**
@@ -152,12 +152,12 @@ final class LeaseIndex {
         return memory.isFull();
     }
 
-    boolean canStoreFailures() {
-        return !failures.isFull();
+    boolean canStoreFailureTexts() {
+        return !failureTextMemory.isFull();
     }
 
     void close() {
         memory.close();
-        failures.close();
+        failureTextMemory.close();
     }
 }

@@ -40,7 +40,7 @@ public final class LeaseTable {
     private static final int RESENDS_MAX = 5;
 
     /** The delay of messages that have reached {@link #RESENDS_MAX}, so that later messages are delivered first. */
-    private static final long NEVER_ARRIVED_MILLIS = 10_000;
+    private static final long RESENDS_EXHAUSTED_DELAY_MILLIS = 10_000;
 
     /** A larger shift of the wall clock relative to the monotonic clock counts as a jump. */
     private static final long CLOCK_JUMP_MILLIS = 1_000;
@@ -57,9 +57,9 @@ public final class LeaseTable {
 
         /**
          * Starts moving a message to the dead-letter queue after its last delivery attempt has failed. The message
-         * stays hidden from consumers until {@link #onMoved} reports that the move is done.
+         * stays hidden from consumers until {@link #onDlqMoveCompleted} reports that the move is done.
          */
-        void failed(GroupQueueKey queue, long offset, Lease lease, String reason);
+        void onAttemptsExhausted(GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
     /** Is notified when messages may have become deliverable, for example because a lease has expired. */
@@ -88,8 +88,8 @@ public final class LeaseTable {
     private final boolean fifo;
     private final long groupHash;
     private final LeaseIndex index;
-    private final MemoryCharge ackedBytes;
-    private final MemoryCharge groupBytes;
+    private final MemoryCharge ackTrackingMemory;
+    private final MemoryCharge messageGroupMemory;
     private final ProgressJournal journal;
     private final AttemptLimit attemptLimit;
     private final FailingConsumerBackoff backoff;
@@ -119,8 +119,8 @@ public final class LeaseTable {
         this.fifo = fifo;
         this.groupHash = HandleBrokerGroupParser.hashOf(group);
         this.index = new LeaseIndex(memory);
-        this.ackedBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.ACKNOWLEDGED_MESSAGES));
-        this.groupBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS));
+        this.ackTrackingMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.ACKNOWLEDGED_MESSAGES));
+        this.messageGroupMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS));
         this.journal = journal;
         this.attemptLimit = attemptLimit;
         this.backoff = backoff;
@@ -132,10 +132,10 @@ public final class LeaseTable {
     /** Initializes a queue from the replicated progress. Must be called before any other use of that queue. */
     QueueDeliveryState openQueue(int queueId, QueueProgress progress, long end) {
         QueueDeliveryState queue = new QueueDeliveryState(
-                new GroupQueueKey(group, topicId, queueId), progress, end, fifo, groupBytes, consumers);
+                new GroupQueueKey(group, topicId, queueId), progress, end, fifo, messageGroupMemory, consumers);
         queues.put(queueId, queue);
         progress.leases().forEach((offset, lease) -> track(new UnackedMessage(queue, offset, lease)));
-        queue.groups.ifPresent(groups -> progress.leases().keySet().forEach(groups::block));
+        queue.fifoScheduler.ifPresent(groups -> progress.leases().keySet().forEach(groups::block));
         chargeAckedMemory(queue);
         return queue;
     }
@@ -144,12 +144,12 @@ public final class LeaseTable {
     void close() {
         queues.values()
                 .forEach(queue -> queue.deliveries.values().stream()
-                        .filter(delivery -> delivery.state == UnackedMessage.State.OUT)
+                        .filter(delivery -> delivery.state == UnackedMessage.State.IN_FLIGHT)
                         .forEach(delivery -> consumers.removeLease(delivery.lease.clientId())));
         closed = true;
         index.close();
-        ackedBytes.close();
-        groupBytes.close();
+        ackTrackingMemory.close();
+        messageGroupMemory.close();
     }
 
     Collection<QueueDeliveryState> queues() {
@@ -160,7 +160,12 @@ public final class LeaseTable {
         return queues.computeIfAbsent(
                 queueId,
                 id -> new QueueDeliveryState(
-                        new GroupQueueKey(group, topicId, id), new QueueProgress(), 0, fifo, groupBytes, consumers));
+                        new GroupQueueKey(group, topicId, id),
+                        new QueueProgress(),
+                        0,
+                        fifo,
+                        messageGroupMemory,
+                        consumers));
     }
 
     Optional<UnackedMessage> find(int queueId, long offset) {
@@ -179,8 +184,8 @@ public final class LeaseTable {
     /** Counts the memory that this table uses toward the given user's share of the leader's memory limit. */
     void chargeTo(String user) {
         index.chargeTo(user);
-        ackedBytes.chargeTo(user);
-        groupBytes.chargeTo(user);
+        ackTrackingMemory.chargeTo(user);
+        messageGroupMemory.chargeTo(user);
     }
 
     /** Returns whether the memory for unacknowledged messages is exhausted, in total or for the charged user. */
@@ -190,7 +195,7 @@ public final class LeaseTable {
 
     /** Returns whether the memory for tracking out-of-order acknowledgements is exhausted. */
     boolean isAckMemoryFull() {
-        return ackedBytes.isFull();
+        return ackTrackingMemory.isFull();
     }
 
     public OptionalLong nextExpiryMillis() {
@@ -214,8 +219,8 @@ public final class LeaseTable {
         long jump = clockOffset.isEmpty() ? 0 : offset - clockOffset.getAsLong();
         clockOffset = OptionalLong.of(offset);
         if (Math.abs(jump) > CLOCK_JUMP_MILLIS) {
-            for (UnackedMessage known : index.unexpired(message -> consumers.isOfThisTerm(message.lease))) {
-                lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + jump));
+            for (UnackedMessage known : index.unexpiredMessages(message -> consumers.isOfThisTerm(message.lease))) {
+                lease(known, known.lease.withVisibleAt(known.lease.visibleAtMillis() + jump));
             }
         }
     }
@@ -228,7 +233,7 @@ public final class LeaseTable {
             endStaleLease(delivery);
             return;
         }
-        boolean counts = end.usesAttempt;
+        boolean counts = end.countsAsAttempt;
         if (!counts) {
             delivery.excusedFailures++;
             delivery.queue.poison.onExcusedFailure(delivery);
@@ -238,8 +243,8 @@ public final class LeaseTable {
             backoff.failed(delivery.queue.key.queueId(), delivery.offset, end);
             counts = !backoff.isActive();
         }
-        delivery.outcome = end;
-        delivery.maybeLost = false;
+        delivery.failureKind = end;
+        delivery.maybeUndelivered = false;
         if (!counts || visibleAtMillis != delivery.lease.visibleAtMillis()) {
             lease(delivery, delivery.lease.asReleased(counts, visibleAtMillis));
         }
@@ -260,8 +265,9 @@ public final class LeaseTable {
                 endAttempt(expired, consumers.classifyExpiry(expired), expired.lease.visibleAtMillis());
             }
             if (attemptLimit.isLastAttempt(expired.lease.attempt())) {
-                unlease(expired, UnackedMessage.State.TO_LETTERS);
-                attemptLimit.failed(expired.queue.key, expired.offset, expired.lease, expired.outcome.reason());
+                endLease(expired, UnackedMessage.State.MOVING_TO_DLQ);
+                attemptLimit.onAttemptsExhausted(
+                        expired.queue.key, expired.offset, expired.lease, expired.failureKind.reason());
             } else {
                 requeue(expired);
             }
@@ -269,10 +275,10 @@ public final class LeaseTable {
     }
 
     private void requeue(UnackedMessage delivery) {
-        unlease(delivery, UnackedMessage.State.COMES_AGAIN);
+        endLease(delivery, UnackedMessage.State.AWAITING_RETRY);
         delivery.resends = 0;
         delivery.queue.redeliverable.put(delivery.offset, delivery);
-        delivery.queue.groups.ifPresent(groups -> groups.unblock(delivery.offset));
+        delivery.queue.fifoScheduler.ifPresent(groups -> groups.unblock(delivery.offset));
         listener.onRedeliverable(delivery);
     }
 
@@ -292,8 +298,8 @@ public final class LeaseTable {
 
     /** Ends the leases of a departed push consumer no later than the given time. */
     void release(String clientId, long visibleAtMillis) {
-        if (index.hasAutoRenewing(clientId)) {
-            index.unexpired(known ->
+        if (index.hasAutoRenewingLeases(clientId)) {
+            index.unexpiredMessages(known ->
                             known.lease.autoRenew() && known.lease.clientId().equals(clientId))
                     .forEach(known -> endAttempt(
                             known,
@@ -307,13 +313,13 @@ public final class LeaseTable {
         QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
                 List.copyOf(queue.deliveries.subMap(first, first + count).values())) {
-            if (known.lease.handleNonce() != delivered.nonce()) {
+            if (known.lease.receiptHandleNonce() != delivered.nonce()) {
                 continue;
             }
             if (known.lease.isStale()) {
                 endStaleLease(known);
             } else {
-                known.maybeLost = false;
+                known.maybeUndelivered = false;
                 lease(known, delivered.asUndelivered());
                 requeue(known);
             }
@@ -340,21 +346,21 @@ public final class LeaseTable {
                 .toList();
         boolean resendsExhausted = sent.stream().anyMatch(known -> known.resends >= RESENDS_MAX);
         DeliveryFailureKind end =
-                sent.size() > 1 ? DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_ENDED;
+                sent.size() > 1 ? DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_DIED;
         for (UnackedMessage known : sent) {
             if (known.lease.isStale()) {
                 endStaleLease(known);
             } else if (resendsExhausted) {
-                endAttempt(known, end, nowMillis + NEVER_ARRIVED_MILLIS);
-            } else if (delivery.messages() < claim.messagesMax()) {
-                known.maybeLost = false;
-                Lease lease = known.lease.visibleAt(claim.visibleAtMillis());
+                endAttempt(known, end, nowMillis + RESENDS_EXHAUSTED_DELAY_MILLIS);
+            } else if (delivery.messageCount() < claim.messagesMax()) {
+                known.maybeUndelivered = false;
+                Lease lease = known.lease.withVisibleAt(claim.visibleAtMillis());
                 delivery.add(new LeasedBatch.LeasedRange(known.queue, known.offset, 1, lease));
             } else if (known.lease.autoRenew()) {
                 // The client retried its receive request, and this message does not fit in the second response. The
                 // first response may have arrived after all, so the consumer may be processing the message. Shorten its
                 // lease instead of redelivering it at once.
-                pushLeases.shortenOmitted(
+                pushLeases.shortenLeasesOfOmittedMessages(
                         new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
             } else {
                 undoLeases(known.queue.key.queueId(), known.offset, 1, known.lease);
@@ -373,7 +379,8 @@ public final class LeaseTable {
     List<UnackedMessage> stillLeased(LeasedBatch.LeasedRange slice) {
         QueueDeliveryState queue = queue(slice.queue().key.queueId());
         return queue.deliveries.subMap(slice.firstOffset(), slice.firstOffset() + slice.count()).values().stream()
-                .filter(known -> known.lease.handleNonce() == slice.lease().nonce())
+                .filter(known ->
+                        known.lease.receiptHandleNonce() == slice.lease().nonce())
                 .toList();
     }
 
@@ -381,17 +388,17 @@ public final class LeaseTable {
      * Marks the messages that an earlier leader sent to RocketMQ SimpleConsumers as possibly lost in the leader change.
      * If such a message is not acknowledged in time, that does not count as a failed delivery attempt.
      */
-    void markInheritedMaybeLost(long startMillis) {
-        index.unexpired(known -> !consumers.isOfThisTerm(known.lease)
+    void markInheritedLeasesMaybeUndelivered(long startMillis) {
+        index.unexpiredMessages(known -> !consumers.isOfThisTerm(known.lease)
                         && !known.lease.autoRenew()
                         && known.lease.visibleAtMillis() > startMillis)
-                .forEach(known -> known.maybeLost = true);
+                .forEach(known -> known.maybeUndelivered = true);
     }
 
     // ---- receipt handles ----
 
     /** Sets the lowest valid nonce. Lower ones were issued to a deleted consumer group of the same name. */
-    void handlesFrom(long nonce) {
+    void setMinHandleNonce(long nonce) {
         minHandleNonce = nonce;
     }
 
@@ -409,7 +416,7 @@ public final class LeaseTable {
         HandleStatus status = validate(handle, nowMillis);
         if (status != HandleStatus.VALID && owns(handle)) {
             find(handle.queueId(), handle.offset())
-                    .filter(known -> known.lease.isStale() && known.lease.handleNonce() == handle.nonce())
+                    .filter(known -> known.lease.isStale() && known.lease.receiptHandleNonce() == handle.nonce())
                     .ifPresent(this::endStaleLease);
         }
         return status;
@@ -463,12 +470,13 @@ public final class LeaseTable {
      * @return false if the receipt handle was not issued to a push consumer, or if the consumer group's offsets were
      *     reset or deleted since the delivery
      */
-    public boolean ackLate(ReceiptHandle handle, long nowMillis) {
+    public boolean ackExpiredLease(ReceiptHandle handle, long nowMillis) {
         if (!handle.autoRenew() || !isSinceLastReset(handle)) {
             return false;
         }
         Optional<UnackedMessage> redelivered = find(handle.queueId(), handle.offset())
-                .filter(known -> fifo && known.state == UnackedMessage.State.OUT && known.lease.isInFlight(nowMillis));
+                .filter(known ->
+                        fifo && known.state == UnackedMessage.State.IN_FLIGHT && known.lease.isInFlight(nowMillis));
         if (redelivered.isPresent()) {
             // The message was already redelivered to a second consumer. To preserve ordering, later messages with the
             // same key stay blocked until that consumer has finished too.
@@ -494,7 +502,7 @@ public final class LeaseTable {
 
     /** Reports a negative acknowledgement to the backoff. The caller must then call {@link #changeVisibility}. */
     public void onNacked(ReceiptHandle handle) {
-        backoff.failed(handle.queueId(), handle.offset(), DeliveryFailureKind.REFUSED);
+        backoff.failed(handle.queueId(), handle.offset(), DeliveryFailureKind.NACKED);
     }
 
     /** Returns whether the receipt handle was issued for the last delivery attempt that the consumer group allows. */
@@ -515,15 +523,15 @@ public final class LeaseTable {
             ReceiptHandle handle, String clientId, long visibleAtMillis, long freshNonce, String failure) {
         boolean rejected = handle.autoRenew();
         long nonce = rejected ? handle.nonce() : freshNonce;
-        String kept = rejected && index.canStoreFailures() ? failure : "";
+        String kept = rejected && index.canStoreFailureTexts() ? failure : "";
         int attempt = rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();
         UnackedMessage delivery = lease(
                 queue(handle.queueId()),
                 handle.offset(),
                 1,
                 new Lease(attempt, visibleAtMillis, nonce, rejected ? "" : clientId, 0, Lease.Kind.TIMED, kept));
-        delivery.outcome = DeliveryFailureKind.REFUSED;
-        delivery.maybeLost = false;
+        delivery.failureKind = DeliveryFailureKind.NACKED;
+        delivery.maybeUndelivered = false;
         consumers.onResponded(clientId, delivery);
         return new ReceiptHandle(
                 groupHash,
@@ -568,20 +576,20 @@ public final class LeaseTable {
      *
      * @return the message's current lease; empty if the message is already acknowledged
      */
-    public Optional<Lease> reserve(int queueId, long offset, long visibleAtMillis) {
+    public Optional<Lease> leaseForDlqMove(int queueId, long offset, long visibleAtMillis) {
         Optional<UnackedMessage> known = find(queueId, offset);
-        known.filter(delivery -> delivery.state == UnackedMessage.State.COMES_AGAIN)
+        known.filter(delivery -> delivery.state == UnackedMessage.State.AWAITING_RETRY)
                 .ifPresent(delivery -> lease(delivery, delivery.lease.asReleased(true, visibleAtMillis)));
         return known.map(delivery -> delivery.lease);
     }
 
     /**
      * Prevents the delivery of a message while it is being moved into or out of a dead-letter queue. Unlike
-     * {@link #reserve}, this also works for a message that was never delivered.
+     * {@link #leaseForDlqMove}, this also works for a message that was never delivered.
      *
      * @param freshNonce the ID for the lease that is created if the message has none
      */
-    public Optional<Lease> forceReserve(int queueId, long offset, long visibleAtMillis, long freshNonce) {
+    public Optional<Lease> forceLeaseForDlqMove(int queueId, long offset, long visibleAtMillis, long freshNonce) {
         QueueDeliveryState queue = queue(queueId);
         if (queue.progress.isAcked(offset)) {
             return Optional.empty();
@@ -589,13 +597,13 @@ public final class LeaseTable {
         if (queue.progress.lease(offset).isEmpty()) {
             lease(queue, offset, 1, new Lease(0, visibleAtMillis, freshNonce, "", 0, false));
         }
-        return reserve(queueId, offset, visibleAtMillis);
+        return leaseForDlqMove(queueId, offset, visibleAtMillis);
     }
 
     /** Returns the offset of another in-flight message that blocks the message group with the given hash. */
     public OptionalLong otherBlockingOffset(int queueId, long offset, int hash) {
         return queue(queueId)
-                .groups
+                .fifoScheduler
                 .map(groups -> groups.otherBlockingOffset(offset, hash))
                 .orElse(OptionalLong.empty());
     }
@@ -604,9 +612,9 @@ public final class LeaseTable {
      * Stops tracking a message after the command that moves it into or out of the dead-letter queue was committed. Does
      * nothing if the message's lease no longer has the given nonce, for example because it was redelivered.
      */
-    public void onMoved(int queueId, long offset, long nonce) {
+    public void onDlqMoveCompleted(int queueId, long offset, long nonce) {
         if (find(queueId, offset).filter(known -> known.lease.nonce() == nonce).isPresent()) {
-            onMoved(queueId, offset);
+            onDlqMoveCompleted(queueId, offset);
         }
     }
 
@@ -618,7 +626,7 @@ public final class LeaseTable {
         QueueDeliveryState queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(minHandleNonce, queue.progress.minValidNonce())) {
             backoff.onSuccess();
-            onMoved(handle.queueId(), handle.offset());
+            onDlqMoveCompleted(handle.queueId(), handle.offset());
         }
     }
 
@@ -626,7 +634,7 @@ public final class LeaseTable {
      * Marks a message as acknowledged in the leader's memory, even if it has been redelivered meanwhile. Called after
      * the commit of a log entry that acknowledges the message, such as a move into or out of the dead-letter queue.
      */
-    public void onMoved(int queueId, long offset) {
+    public void onDlqMoveCompleted(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {
             removeMessage(delivery);
@@ -651,7 +659,7 @@ public final class LeaseTable {
     /** Drops the messages below {@code minOffset}, which retention has deleted, and advances the progress. */
     public void dropBelow(int queueId, long minOffset) {
         QueueDeliveryState queue = queue(queueId);
-        if (minOffset > queue.progress.base()) {
+        if (minOffset > queue.progress.baseOffset()) {
             List.copyOf(queue.deliveries.headMap(minOffset, false).values()).forEach(this::removeMessage);
             ackOrSkip(queue, new ProgressChange.Advanced(minOffset));
         }
@@ -687,7 +695,7 @@ public final class LeaseTable {
     }
 
     private void track(UnackedMessage delivery) {
-        delivery.state = UnackedMessage.State.OUT;
+        delivery.state = UnackedMessage.State.IN_FLIGHT;
         delivery.leasedNanos = consumers.nanoTime();
         delivery.queue.deliveries.put(delivery.offset, delivery);
         index.add(delivery);
@@ -697,8 +705,8 @@ public final class LeaseTable {
     }
 
     /** Records that the message is no longer leased to a consumer. */
-    private void unlease(UnackedMessage delivery, UnackedMessage.State state) {
-        if (delivery.state == UnackedMessage.State.OUT && !closed) {
+    private void endLease(UnackedMessage delivery, UnackedMessage.State state) {
+        if (delivery.state == UnackedMessage.State.IN_FLIGHT && !closed) {
             consumers.removeLease(delivery.lease.clientId());
         }
         index.onExpired(delivery);
@@ -706,9 +714,9 @@ public final class LeaseTable {
     }
 
     private void untrack(UnackedMessage delivery) {
-        if (delivery.state == UnackedMessage.State.OUT && !closed) {
+        if (delivery.state == UnackedMessage.State.IN_FLIGHT && !closed) {
             consumers.removeLease(delivery.lease.clientId());
-        } else if (delivery.state == UnackedMessage.State.COMES_AGAIN) {
+        } else if (delivery.state == UnackedMessage.State.AWAITING_RETRY) {
             delivery.queue.redeliverable.remove(delivery.offset);
         }
         index.remove(delivery);
@@ -729,13 +737,13 @@ public final class LeaseTable {
     private void apply(QueueDeliveryState queue, ProgressChange change) {
         change.applyTo(queue.progress);
         chargeAckedMemory(queue);
-        queue.groups.ifPresent(groups -> {
+        queue.fifoScheduler.ifPresent(groups -> {
             if (change instanceof ProgressChange.Acked acked) {
-                groups.onAcked(acked.first(), acked.first() + acked.count());
+                groups.onAcked(acked.firstOffset(), acked.firstOffset() + acked.count());
             } else if (change instanceof ProgressChange.Advanced advanced) {
                 groups.onAcked(0, advanced.offset());
             } else if (change instanceof ProgressChange.Leased given) {
-                for (long offset = given.first(); offset < given.first() + given.count(); offset++) {
+                for (long offset = given.firstOffset(); offset < given.firstOffset() + given.count(); offset++) {
                     groups.block(offset);
                 }
             }
@@ -743,7 +751,7 @@ public final class LeaseTable {
     }
 
     private void chargeAckedMemory(QueueDeliveryState queue) {
-        ackedBytes.charge(queue.progress.ackedBytes() - queue.ackedBytes);
-        queue.ackedBytes = queue.progress.ackedBytes();
+        ackTrackingMemory.charge(queue.progress.ackedOffsetsMemoryBytes() - queue.ackTrackingBytes);
+        queue.ackTrackingBytes = queue.progress.ackedOffsetsMemoryBytes();
     }
 }

@@ -15,7 +15,7 @@ public final class LeasedBatch {
 
     private final boolean resent;
     private final List<LeasedRange> ranges = new ArrayList<>();
-    private int messages;
+    private int messageCount;
 
     /**
      * @param resent whether these messages are being resent to a client that retried its request. The first response
@@ -37,8 +37,8 @@ public final class LeasedBatch {
         return ranges.isEmpty();
     }
 
-    public int messages() {
-        return messages;
+    public int messageCount() {
+        return messageCount;
     }
 
     /** Returns the key that identifies the receive request and its retries; 0 if the client never retries a request. */
@@ -47,7 +47,7 @@ public final class LeasedBatch {
     }
 
     void add(LeasedRange range) {
-        messages += range.count;
+        messageCount += range.count;
         int last = ranges.size() - 1;
         if (last >= 0) {
             LeasedRange before = ranges.get(last);

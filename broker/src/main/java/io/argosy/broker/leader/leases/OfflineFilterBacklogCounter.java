@@ -26,7 +26,7 @@ public final class OfflineFilterBacklogCounter {
     private static final Logger log = LoggerFactory.getLogger(OfflineFilterBacklogCounter.class);
 
     /** Counting of a filter's backlog stops once this many matching messages are found. */
-    private static final int COUNTED_MAX = 10_000;
+    private static final int COUNTED_MESSAGES_MAX = 10_000;
 
     /**
      * The maximum number of queue scans for one operator request, for all filters together. Each scan reads a few
@@ -135,7 +135,7 @@ public final class OfflineFilterBacklogCounter {
         Integer queueId = count.queues.peekFirst();
         if (queueId == null) {
             countFrom(at + 1);
-        } else if (scansLeft == 0 || count.messages >= COUNTED_MAX) {
+        } else if (scansLeft == 0 || count.messages >= COUNTED_MESSAGES_MAX) {
             count.truncated = true;
             countFrom(at + 1);
         } else {
@@ -147,7 +147,7 @@ public final class OfflineFilterBacklogCounter {
     private void scan(int at, FilterCount count, int queueId) {
         int topicId = count.topic.topicId();
         QueueProgress progress = leases.groupTable()
-                .copyOf(new GroupQueueKey(group, topicId, queueId))
+                .copyProgress(new GroupQueueKey(group, topicId, queueId))
                 .orElseGet(QueueProgress::new);
         long end = leases.queueMessages().maxOffset(topicId, queueId);
         CompletableFuture<?> unused = leases.scanner()

@@ -60,7 +60,7 @@ final class OfflineFilterTracker {
         this.topicId = topicId;
     }
 
-    void onUnfilteredUse() {
+    void onUnfilteredSubscription() {
         lastUsedMillis.put(MessageFilter.ALL, context.clock().millis());
     }
 

@@ -61,7 +61,8 @@ final class PoisonMessageDetector {
             return Optional.empty();
         }
         return suspects.stream()
-                .filter(delivery -> delivery.state == UnackedMessage.State.COMES_AGAIN && wanted.test(delivery.offset))
+                .filter(delivery ->
+                        delivery.state == UnackedMessage.State.AWAITING_RETRY && wanted.test(delivery.offset))
                 .max(BY_SUSPICION);
     }
 

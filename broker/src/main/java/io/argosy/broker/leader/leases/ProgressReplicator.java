@@ -40,7 +40,7 @@ public final class ProgressReplicator {
      * A log entry holds a limited number of progress changes. A change that includes a consumer's error text counts as
      * this many, because the text can be up to 900 bytes long.
      */
-    private static final int FAILURE_WEIGHT = 10;
+    private static final int FAILURE_TEXT_CHANGE_WEIGHT = 10;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -55,7 +55,7 @@ public final class ProgressReplicator {
     private Optional<EventLoop.Timer> lingerTimer = Optional.empty();
     private boolean urgent;
     private Optional<Runnable> idleCallback = Optional.empty();
-    private Runnable onLost = () -> {};
+    private Runnable onCommitUncertain = () -> {};
 
     public ProgressReplicator(CommandProposer proposer, EventLoop loop, InstantSource clock) {
         this.proposer = proposer;
@@ -67,12 +67,12 @@ public final class ProgressReplicator {
      * Sets the listener that runs when a log entry with consumer progress may not have been committed. The leader's
      * in-memory state may then differ from the replicated state.
      */
-    public void onLost(Runnable listener) {
-        onLost = listener;
+    public void onCommitUncertain(Runnable listener) {
+        onCommitUncertain = listener;
     }
 
     /**
-     * Queues a change of consumer progress for replication within {@link ConsumeConfig#LEASE_LINGER}, so that it can be
+     * Queues a change of consumer progress for replication within {@link ConsumeConfig#LEASE_REPLICATION_LINGER}, so that it can be
      * batched with others. If a log entry is proposed sooner, it includes this change.
      */
     public void enqueue(GroupQueueKey queue, ProgressChange change) {
@@ -89,7 +89,7 @@ public final class ProgressReplicator {
      * Queues a change of consumer progress for replication without a batching delay. It is proposed as soon as no other
      * log entry with such changes is in flight.
      */
-    public void now(GroupQueueKey queue, ProgressChange change) {
+    public void enqueueUrgently(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
         urgent = true;
     }
@@ -125,13 +125,13 @@ public final class ProgressReplicator {
 
     /**
      * Returns the retryable error for consumer requests that arrive while too many progress changes are waiting to be
-     * replicated (see {@link #overloaded}).
+     * replicated (see {@link #isOverloaded}).
      */
     public static BrokerError overloadError() {
         return BrokerError.retryLater("too many changes are waiting to be replicated");
     }
 
-    public boolean overloaded() {
+    public boolean isOverloaded() {
         return pendingChanges.size() >= ConsumeConfig.PENDING_UPDATES_MAX;
     }
 
@@ -173,10 +173,11 @@ public final class ProgressReplicator {
 
     private void startLingerTimer() {
         if (lingerTimer.isEmpty()) {
-            lingerTimer = Optional.of(loop.scheduleAt(loop.nanoTime() + ConsumeConfig.LEASE_LINGER.toNanos(), () -> {
-                lingerTimer = Optional.empty();
-                urgent = true;
-            }));
+            lingerTimer = Optional.of(
+                    loop.scheduleAt(loop.nanoTime() + ConsumeConfig.LEASE_REPLICATION_LINGER.toNanos(), () -> {
+                        lingerTimer = Optional.empty();
+                        urgent = true;
+                    }));
         }
     }
 
@@ -188,7 +189,7 @@ public final class ProgressReplicator {
         pendingChanges = new ArrayList<>();
         int fitting = countThatFits(changes);
         if (fitting < changes.size()) {
-            int end = endOfEntry(changes, fitting);
+            int end = entrySplitIndex(changes, fitting);
             pendingChanges.addAll(changes.subList(end, changes.size()));
             changes = changes.subList(0, end);
             urgent = true;
@@ -210,7 +211,7 @@ public final class ProgressReplicator {
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {
             boolean hasText = changes.get(count).change() instanceof ProgressChange.Leased leased
                     && !leased.lease().failure().isEmpty();
-            weight += hasText ? FAILURE_WEIGHT : 1;
+            weight += hasText ? FAILURE_TEXT_CHANGE_WEIGHT : 1;
         }
         return count;
     }
@@ -220,7 +221,7 @@ public final class ProgressReplicator {
      * the following changes to the same queue must be committed atomically. If the split would separate them, it is
      * moved to before the reset.
      */
-    private static int endOfEntry(List<QueueChange> changes, int fitting) {
+    private static int entrySplitIndex(List<QueueChange> changes, int fitting) {
         GroupQueueKey queue = changes.get(fitting).queue();
         for (int i = fitting; i > 0 && changes.get(i).queue().equals(queue); i--) {
             if (changes.get(i).change() instanceof ProgressChange.OffsetReset) {
@@ -242,7 +243,7 @@ public final class ProgressReplicator {
         inFlight = Optional.empty();
         entry.finish(outcome.isBusy() ? NOT_LEADER : outcome);
         if (!entry.abandoned && !outcome.isDone()) {
-            onLost.run();
+            onCommitUncertain.run();
         }
         Optional<Runnable> waiting = idleCallback;
         idleCallback = Optional.empty();

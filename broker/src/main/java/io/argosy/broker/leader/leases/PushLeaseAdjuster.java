@@ -47,7 +47,7 @@ public final class PushLeaseAdjuster {
     }
 
     /**
-     * Extends a push consumer's lease on a message, so that it expires {@link LeaseRenewalTerms#LEASE} from now. This
+     * Extends a push consumer's lease on a message, so that it expires {@link LeaseRenewalTerms#LEASE_DURATION} from now. This
      * also works for a message that was delivered before an offset reset, because it must block later messages with the
      * same ordering key while the consumer is processing it.
      *
@@ -58,15 +58,15 @@ public final class PushLeaseAdjuster {
             return false;
         }
         leases.adjustForClockJump(nowMillis);
-        long untilMillis = nowMillis + LeaseRenewalTerms.LEASE.toMillis();
+        long untilMillis = nowMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis();
         Optional<UnackedMessage> known = leases.find(handle.queueId(), handle.offset())
-                .filter(delivery -> delivery.lease.handleNonce() == handle.nonce());
+                .filter(delivery -> delivery.lease.receiptHandleNonce() == handle.nonce());
         if (known.isPresent()) {
             UnackedMessage delivery = known.get();
-            boolean inFlight = delivery.state == UnackedMessage.State.OUT
+            boolean inFlight = delivery.state == UnackedMessage.State.IN_FLIGHT
                     && !delivery.lease.clientId().isEmpty();
             if (inFlight) {
-                delivery.maybeLost = false;
+                delivery.maybeUndelivered = false;
                 leases.lease(delivery, delivery.lease.renewed(untilMillis));
             }
             return inFlight;
@@ -88,7 +88,7 @@ public final class PushLeaseAdjuster {
      */
     void confirmOldLeases() {
         long nowNanos = consumers.nanoTime();
-        index.unexpired(known ->
+        index.unexpiredMessages(known ->
                         known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED_PERIOD.toNanos())
                 .forEach(known -> leases.lease(known, known.lease.asConfirmed()));
     }
@@ -98,8 +98,9 @@ public final class PushLeaseAdjuster {
      * times exist only in memory, so the caller must save them before it discards the lease table.
      */
     Map<Long, Long> deliveryNanos() {
-        return index.unexpired(known -> known.lease.isUnconfirmed()).stream()
-                .collect(Collectors.toMap(known -> known.lease.handleNonce(), known -> known.leasedNanos, Math::max));
+        return index.unexpiredMessages(known -> known.lease.isUnconfirmed()).stream()
+                .collect(Collectors.toMap(
+                        known -> known.lease.receiptHandleNonce(), known -> known.leasedNanos, Math::max));
     }
 
     /**
@@ -107,9 +108,9 @@ public final class PushLeaseAdjuster {
      * term. The argument is the result of {@link #deliveryNanos} for the previous table.
      */
     void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
-        index.unexpired(known -> known.lease.isUnconfirmed())
-                .forEach(known ->
-                        known.leasedNanos = nanosByNonce.getOrDefault(known.lease.handleNonce(), known.leasedNanos));
+        index.unexpiredMessages(known -> known.lease.isUnconfirmed())
+                .forEach(known -> known.leasedNanos =
+                        nanosByNonce.getOrDefault(known.lease.receiptHandleNonce(), known.leasedNanos));
         confirmOldLeases();
     }
 
@@ -121,11 +122,11 @@ public final class PushLeaseAdjuster {
      */
     boolean shortenIfDisconnected(String clientId, long nowMillis) {
         Optional<Duration> ago = consumers.disconnectedFor(clientId);
-        if (ago.isEmpty() || !index.hasAutoRenewing(clientId)) {
+        if (ago.isEmpty() || !index.hasAutoRenewingLeases(clientId)) {
             return false;
         }
         leases.adjustForClockJump(nowMillis);
-        index.unexpired(known ->
+        index.unexpiredMessages(known ->
                         known.lease.isUnconfirmed() && known.lease.clientId().equals(clientId))
                 .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
         return true;
@@ -135,7 +136,7 @@ public final class PushLeaseAdjuster {
      * Makes messages due for early redelivery because they may never have reached the consumer. They were in the first
      * response to a receive request. The client then retried the request, and they did not fit in the second response.
      */
-    public void shortenOmitted(LeasedBatch.LeasedRange slice, long nowMillis) {
+    public void shortenLeasesOfOmittedMessages(LeasedBatch.LeasedRange slice, long nowMillis) {
         leases.adjustForClockJump(nowMillis);
         leases.stillLeased(slice).stream()
                 .filter(known -> known.lease.isUnconfirmed())
@@ -150,13 +151,13 @@ public final class PushLeaseAdjuster {
      * @param startMillis when this leader began to serve consumers
      * @param graceEndMillis the earliest time at which a renewable lease may expire
      */
-    void adjustInherited(long startMillis, long graceEndMillis) {
-        for (UnackedMessage known : index.unexpired(message -> !consumers.isOfThisTerm(message.lease))) {
+    void adjustPreviousTermLeases(long startMillis, long graceEndMillis) {
+        for (UnackedMessage known : index.unexpiredMessages(message -> !consumers.isOfThisTerm(message.lease))) {
             if (known.lease.isUnconfirmed()) {
                 shorten(known, startMillis);
             }
             if (known.lease.kind() == Lease.Kind.RENEWABLE && known.lease.visibleAtMillis() < graceEndMillis) {
-                leases.lease(known, known.lease.visibleAt(graceEndMillis));
+                leases.lease(known, known.lease.withVisibleAt(graceEndMillis));
             }
         }
     }
@@ -166,16 +167,16 @@ public final class PushLeaseAdjuster {
      * that time.
      */
     void advanceTime(Duration time) {
-        index.unexpired(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
-                .forEach(known ->
-                        leases.lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + time.toMillis())));
+        index.unexpiredMessages(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
+                .forEach(known -> leases.lease(
+                        known, known.lease.withVisibleAt(known.lease.visibleAtMillis() + time.toMillis())));
     }
 
     private void shorten(UnackedMessage delivery, long fromMillis) {
         long untilMillis = fromMillis + SHORTENED_LEASE.toMillis();
-        delivery.maybeLost = true;
+        delivery.maybeUndelivered = true;
         if (delivery.lease.visibleAtMillis() > untilMillis) {
-            leases.lease(delivery, delivery.lease.visibleAt(untilMillis));
+            leases.lease(delivery, delivery.lease.withVisibleAt(untilMillis));
         }
     }
 }

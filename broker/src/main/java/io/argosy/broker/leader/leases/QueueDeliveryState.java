@@ -37,7 +37,7 @@ public final class QueueDeliveryState {
     /** The queue's end offset, which is one past the last committed message that this replica has applied. */
     long endOffset;
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
-    boolean scheduled;
+    boolean inReadyQueues;
     /**
      * Messages that match no consumer's filter are skipped, and this is the offset up to which that has been done. The
      * offset is reset when the consumer group's filters change, which {@link #generation} detects.
@@ -47,12 +47,12 @@ public final class QueueDeliveryState {
     int generation;
     /**
      * The offset up to which a FIFO queue's messages have been tested against the connected consumers' filters
-     * ({@link #onlineMatches}). A tested message that matches no filter is set aside, so that it does not block its ordering
+     * ({@link #onlineFilterMatches}). A tested message that matches no filter is set aside, so that it does not block its ordering
      * key.
      */
     long deferredEndOffset;
 
-    List<FilterMatchOffsets> onlineMatches = List.of();
+    List<FilterMatchOffsets> onlineFilterMatches = List.of();
     /**
      * The queue's lowest unacknowledged offset when the last search for filter matches started. This prevents a second
      * search from the same offset.
@@ -62,9 +62,9 @@ public final class QueueDeliveryState {
      * The bytes currently charged to the leader's memory limit for this queue's out-of-order acknowledgements (those
      * after the first unacknowledged offset).
      */
-    long ackedBytes;
+    long ackTrackingBytes;
     /** The scheduler that delivers messages with the same ordering key in order; empty unless the topic is FIFO. */
-    final Optional<FifoDeliveryScheduler> groups;
+    final Optional<FifoDeliveryScheduler> fifoScheduler;
 
     QueueDeliveryState(
             GroupQueueKey key,
@@ -77,9 +77,9 @@ public final class QueueDeliveryState {
         this.progress = progress;
         this.endOffset = endOffset;
         this.poison = new PoisonMessageDetector(consumers);
-        this.groups = inOrder
+        this.fifoScheduler = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
-                        progress.base(), offset -> progress.isAcked(offset) || isDeferred(offset), groupBytes))
+                        progress.baseOffset(), offset -> progress.isAcked(offset) || isDeferred(offset), groupBytes))
                 : Optional.empty();
     }
 
@@ -91,7 +91,7 @@ public final class QueueDeliveryState {
         if (offset >= deferredEndOffset) {
             return false;
         }
-        for (FilterMatchOffsets matches : onlineMatches) {
+        for (FilterMatchOffsets matches : onlineFilterMatches) {
             if (matches.matches(offset)) {
                 return false;
             }
@@ -105,7 +105,8 @@ public final class QueueDeliveryState {
      */
     boolean isDeferredFor(MessageFilter filter) {
         return deferredEndOffset > 0
-                && onlineMatches.stream().noneMatch(matches -> matches.filter.equals(filter) && !matches.isDropped());
+                && onlineFilterMatches.stream()
+                        .noneMatch(matches -> matches.filter.equals(filter) && !matches.isDropped());
     }
 
     /**
@@ -115,13 +116,14 @@ public final class QueueDeliveryState {
     void restoreDeferred() {
         if (deferredEndOffset > 0) {
             deferredEndOffset = 0;
-            groups.ifPresent(known -> known.reset(progress.base()));
+            fifoScheduler.ifPresent(known -> known.reset(progress.baseOffset()));
         }
     }
 
     /** Returns whether the queue may have a message to deliver, regardless of memory limits. */
     boolean hasMessages() {
-        return groups.map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
+        return fifoScheduler
+                .map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
                 .orElseGet(() -> !redeliverable.isEmpty() || progress.nextOffset() < endOffset);
     }
 }

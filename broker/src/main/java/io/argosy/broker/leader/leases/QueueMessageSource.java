@@ -31,13 +31,13 @@ public interface QueueMessageSource extends QueueOffsetRanges {
      *
      * @return the offset after the last visited message, or the given offset if there is none
      */
-    long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
+    long visitTagHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
     /**
-     * Like {@link #tags}, but passes the visitor the hash of each message's message group (ordering key) instead of its
+     * Like {@link #visitTagHashes}, but passes the visitor the hash of each message's message group (ordering key) instead of its
      * tag hash.
      */
-    long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
+    long visitMessageGroupHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
     static QueueMessageSource of(QueueIndex index, QueueReader reader) {
         return new QueueMessageSource() {
@@ -57,12 +57,13 @@ public interface QueueMessageSource extends QueueOffsetRanges {
             }
 
             @Override
-            public long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
+            public long visitTagHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
                 return visit(index.locate(topicId, queueId, offset, messagesMax), offset, true, visitor);
             }
 
             @Override
-            public long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
+            public long visitMessageGroupHashes(
+                    int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
                 return visit(index.locate(topicId, queueId, offset, messagesMax), offset, false, visitor);
             }
 

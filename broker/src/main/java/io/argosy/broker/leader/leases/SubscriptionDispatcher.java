@@ -29,7 +29,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * The parameters of a consumer's receive request, and of the leases that will hide the selected messages from other
      * consumers.
      *
-     * @param onePerGroup whether to deliver at most one message per message group (ordering key), because the client
+     * @param onePerMessageGroup whether to deliver at most one message per message group (ordering key), because the client
      *     may process the messages of a response concurrently
      */
     public record LeaseRequest(
@@ -39,11 +39,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             long visibleAtMillis,
             long nonce,
             Lease.Kind kind,
-            boolean onePerGroup,
+            boolean onePerMessageGroup,
             MessageFilter filter) {
 
         private LeaseRequest forSingleMessage() {
-            return new LeaseRequest(1, clientId, attemptKey, visibleAtMillis, nonce, kind, onePerGroup, filter);
+            return new LeaseRequest(1, clientId, attemptKey, visibleAtMillis, nonce, kind, onePerMessageGroup, filter);
         }
     }
 
@@ -53,7 +53,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         /** No failed message, so that a consumer group in backoff is probed with a new message. */
         NONE,
         /** The failed messages in rotation, so that each probe of a consumer group in backoff uses another. */
-        IN_TURN
+        ROUND_ROBIN
     }
 
     /** The unacknowledged messages that a subscription may have even if the leader's memory is exhausted. */
@@ -63,7 +63,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private final boolean fifo;
     private final ConsumeConfig config;
-    private final MemoryCharge filteredBytes;
+    private final MemoryCharge filterMemory;
     private final FailingConsumerBackoff backoff;
     private final SubscriptionFilters filters;
     private final SubscriptionFilters.FilterEnvironment environment;
@@ -90,10 +90,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         this.environment = environment;
         this.config = config;
         this.backoff = backoff;
-        this.filteredBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FILTERED_MESSAGES));
+        this.filterMemory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FILTERED_MESSAGES));
         this.leases = new LeaseTable(
                 group, topicId, queueCount, fifo, memory, journal, lastAttempts, backoff, consumers, this);
-        this.filters = new SubscriptionFilters(environment, filteredBytes);
+        this.filters = new SubscriptionFilters(environment, filterMemory);
     }
 
     /** Returns whether the topic is FIFO, so that messages with the same ordering key are delivered in order. */
@@ -129,7 +129,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         QueueDeliveryState queue = delivery.queue;
         long offset = delivery.offset;
         if (offset < queue.filteredUpTo) {
-            filters.matches(queue, limit(queue))
+            filters.matches(queue, deliverableEndOffset(queue))
                     .filter(matches -> !matches.acceptsAll() && offset < matches.scannedUpTo())
                     .ifPresent(matches -> skipUnmatched(queue, matches, offset, offset + 1));
         }
@@ -142,9 +142,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * If these are the queue's oldest unacknowledged messages, this method stops waiting and marks them as
      * acknowledged.
      */
-    private void forgetSkipped(QueueDeliveryState queue) {
+    private void dropMessagesSkippedByReset(QueueDeliveryState queue) {
         while (leases.isAckMemoryFull()) {
-            long base = queue.progress.base();
+            long base = queue.progress.baseOffset();
             UnackedMessage first = queue.deliveries.get(base);
             if (first == null || !first.lease.isSkipped()) {
                 return;
@@ -164,16 +164,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Returns whether the limit of unacknowledged messages is reached, so that only redeliveries are possible. */
     boolean isFull() {
-        return capacity() <= 0;
+        return remainingUnackedCapacity() <= 0;
     }
 
     /** The reason why a consumer group receives no new messages although it has a backlog. */
     public enum StallReason {
         NONE("there is none"),
-        HOLDS_ALL_IT_MAY("it has reached its limit of in-flight messages"),
-        MEMORY_FOR_HELD(
+        IN_FLIGHT_LIMIT("it has reached its limit of in-flight messages"),
+        IN_FLIGHT_MEMORY(
                 "the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
-        MEMORY_FOR_BACKLOG("the leader has no memory left to track the messages that follow unacknowledged ones");
+        BACKLOG_MEMORY("the leader has no memory left to track the messages that follow unacknowledged ones");
 
         /** The text that describes this reason in the broker's warning that delivery to a consumer group is stalled. */
         final String reason;
@@ -184,7 +184,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
         /** Returns whether the stall can end when other consumer groups release memory. */
         public boolean isMemoryShortage() {
-            return this == MEMORY_FOR_HELD || this == MEMORY_FOR_BACKLOG;
+            return this == IN_FLIGHT_MEMORY || this == BACKLOG_MEMORY;
         }
     }
 
@@ -193,13 +193,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             return StallReason.NONE;
         }
         if (isFull()) {
-            return leases.count() < config.leasesMax() ? StallReason.MEMORY_FOR_HELD : StallReason.HOLDS_ALL_IT_MAY;
+            return leases.count() < config.leasesMax() ? StallReason.IN_FLIGHT_MEMORY : StallReason.IN_FLIGHT_LIMIT;
         }
-        return backlogLimited ? StallReason.MEMORY_FOR_BACKLOG : StallReason.NONE;
+        return backlogLimited ? StallReason.BACKLOG_MEMORY : StallReason.NONE;
     }
 
     /** Returns how many new messages fit the limit of unacknowledged ones. Redeliveries are already counted. */
-    private int capacity() {
+    private int remainingUnackedCapacity() {
         return (leases.isFull() ? Math.min(IN_FLIGHT_MIN, config.leasesMax()) : config.leasesMax()) - leases.count();
     }
 
@@ -208,14 +208,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * consumer group that fails on every message occasionally gets one new message beyond that limit. Otherwise it
      * could never recover if all its outstanding messages are poison messages.
      */
-    private int capacity(Redelivery redelivery) {
-        return redelivery == Redelivery.NONE && backoff.mayHoldOneMore() ? 1 : capacity();
+    private int remainingUnackedCapacity(Redelivery redelivery) {
+        return redelivery == Redelivery.NONE && backoff.mayProbeWithNewMessage() ? 1 : remainingUnackedCapacity();
     }
 
     /** Releases the bytes that this dispatcher has reserved in the leader's memory limit. */
     void close() {
         leases.close();
-        filteredBytes.close();
+        filterMemory.close();
     }
 
     /** Removes a departed client's filter, and {@linkplain LeaseTable#release releases} its messages. */
@@ -225,26 +225,26 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Leases up to the requested number of messages to a consumer, visiting the queues in round-robin order. */
-    public LeasedBatch lease(LeaseRequest claim) {
-        chargeTo(ClientKey.user(claim.clientId));
-        filters.setFilter(claim.clientId, claim.filter);
+    public LeasedBatch lease(LeaseRequest request) {
+        chargeTo(ClientKey.user(request.clientId));
+        filters.setFilter(request.clientId, request.filter);
         backlogLimited = false;
         if (fifo) {
             leases.queues().stream()
-                    .filter(queue -> queue.isDeferredFor(claim.filter))
+                    .filter(queue -> queue.isDeferredFor(request.filter))
                     .forEach(queue -> {
                         queue.restoreDeferred();
                         checkQueue(queue);
                     });
         }
-        return backoff.isActive() ? leaseProbe(claim.forSingleMessage()) : lease(claim, Redelivery.LOWEST);
+        return backoff.isActive() ? leaseProbe(request.forSingleMessage()) : lease(request, Redelivery.LOWEST);
     }
 
     private void chargeTo(String user) {
         if (!user.equals(chargedUser)) {
             chargedUser = user;
             leases.chargeTo(user);
-            filteredBytes.chargeTo(user);
+            filterMemory.chargeTo(user);
         }
     }
 
@@ -252,35 +252,35 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Selects at most one message to test whether a consumer group that fails on every message has recovered. Prefers a
      * message that was never delivered, because a few poison messages would otherwise be retried forever.
      */
-    private LeasedBatch leaseProbe(LeaseRequest claim) {
-        if (!backoff.mayProbe(claim.clientId)) {
+    private LeasedBatch leaseProbe(LeaseRequest request) {
+        if (!backoff.mayProbe(request.clientId)) {
             return new LeasedBatch(false);
         }
         int before = leases.count();
-        LeasedBatch batch = lease(claim, Redelivery.NONE);
+        LeasedBatch batch = lease(request, Redelivery.NONE);
         if (batch.isEmpty()) {
-            batch = lease(claim, Redelivery.IN_TURN);
+            batch = lease(request, Redelivery.ROUND_ROBIN);
         }
         if (!batch.isEmpty()) {
-            backoff.startProbe(claim.clientId, leases.count() > before);
+            backoff.startProbe(request.clientId, leases.count() > before);
         }
         return batch;
     }
 
-    private LeasedBatch lease(LeaseRequest claim, Redelivery redelivery) {
+    private LeasedBatch lease(LeaseRequest request, Redelivery redelivery) {
         LeasedBatch batch = new LeasedBatch(false);
-        for (int turns = readyQueues.size(); turns > 0 && batch.messages() < claim.messagesMax; turns--) {
+        for (int turns = readyQueues.size(); turns > 0 && batch.messageCount() < request.messagesMax; turns--) {
             QueueDeliveryState queue = readyQueues.pollFirst();
-            queue.scheduled = false;
-            if (redelivery == Redelivery.NONE && capacity(redelivery) > 0) {
-                probeWithNewest(queue, claim, batch);
+            queue.inReadyQueues = false;
+            if (redelivery == Redelivery.NONE && remainingUnackedCapacity(redelivery) > 0) {
+                probeWithNewestMessage(queue, request, batch);
             }
-            if (queue.groups.isPresent()) {
-                leaseInOrder(queue, queue.groups.get(), redelivery, claim, batch);
-            } else if (claim.filter.matchesAll()) {
-                lease(queue, redelivery, claim, batch);
+            if (queue.fifoScheduler.isPresent()) {
+                leaseInOrder(queue, queue.fifoScheduler.get(), redelivery, request, batch);
+            } else if (request.filter.matchesAll()) {
+                lease(queue, redelivery, request, batch);
             } else {
-                leaseMatching(queue, redelivery, claim, batch);
+                leaseMatching(queue, redelivery, request, batch);
             }
             checkQueue(queue);
         }
@@ -293,35 +293,37 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * following test uses offset order again. In a FIFO topic, this method only chooses which ordering key is delivered
      * next.
      */
-    private void probeWithNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch batch) {
-        FilterMatchOffsets matches = filters.matchesOf(queue, claim.filter);
+    private void probeWithNewestMessage(QueueDeliveryState queue, LeaseRequest request, LeasedBatch batch) {
+        FilterMatchOffsets matches = filters.matchesOf(queue, request.filter);
         OptionalLong newest;
         if (queue.deliveries.containsKey(queue.probedOffset)) {
             newest = OptionalLong.empty();
-        } else if (queue.groups.isPresent()) {
-            newest = queue.groups.get().selectNewest(offset -> matches.matches(offset) && isUndelivered(queue, offset));
+        } else if (queue.fifoScheduler.isPresent()) {
+            newest = queue.fifoScheduler
+                    .get()
+                    .selectNewest(offset -> matches.matches(offset) && isUndelivered(queue, offset));
         } else {
-            newest = matches.newestUndelivered(queue.progress, limit(queue));
-            newest.ifPresent(offset -> grantLease(queue, offset, 1, 1, claim, batch));
+            newest = matches.newestUndelivered(queue.progress, deliverableEndOffset(queue));
+            newest.ifPresent(offset -> grantLease(queue, offset, 1, 1, request, batch));
         }
         queue.probedOffset = newest.orElse(-1);
         scanMore(queue, matches);
     }
 
-    private void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest claim, LeasedBatch batch) {
-        redeliver(queue, redelivery, offset -> true, claim, batch);
-        while (queue.progress.nextOffset() < limit(queue)) {
-            int room = Math.min(claim.messagesMax - batch.messages(), capacity(redelivery));
+    private void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
+        redeliver(queue, redelivery, offset -> true, request, batch);
+        while (queue.progress.nextOffset() < deliverableEndOffset(queue)) {
+            int room = Math.min(request.messagesMax - batch.messageCount(), remainingUnackedCapacity(redelivery));
             if (room <= 0) {
                 return;
             }
             long first = queue.progress.nextOffset();
-            long limit = Math.min(limit(queue), first + room);
+            long limit = Math.min(deliverableEndOffset(queue), first + room);
             long end = first + 1;
             while (end < limit && queue.progress.nextUndelivered(end) == end) {
                 end++;
             }
-            grantLease(queue, first, (int) (end - first), 1, claim, batch);
+            grantLease(queue, first, (int) (end - first), 1, request, batch);
         }
         backlogLimited |= queue.progress.nextOffset() < queue.endOffset;
     }
@@ -330,11 +332,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             QueueDeliveryState queue,
             Redelivery redelivery,
             LongPredicate wanted,
-            LeaseRequest claim,
+            LeaseRequest request,
             LeasedBatch batch) {
         switch (redelivery) {
-            case LOWEST -> redeliverDue(queue, wanted, claim, batch);
-            case IN_TURN -> redeliverProbe(queue, wanted, claim, batch);
+            case LOWEST -> redeliverDue(queue, wanted, request, batch);
+            case ROUND_ROBIN -> redeliverProbe(queue, wanted, request, batch);
             case NONE -> {}
         }
     }
@@ -345,15 +347,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * the suspect with the most delivery attempts, would always be the same message, because these tests do not count
      * as attempts.
      */
-    private void redeliverProbe(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch batch) {
+    private void redeliverProbe(
+            QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
         for (Map<Long, UnackedMessage> part : List.of(
                 queue.redeliverable.tailMap(queue.lastProbedOffset, false),
                 queue.redeliverable.headMap(queue.lastProbedOffset, true))) {
             for (UnackedMessage delivery : part.values()) {
                 if (wanted.test(delivery.offset)
-                        && queue.poison.mayDeliver(delivery, claim.clientId, Optional.of(delivery))) {
+                        && queue.poison.mayDeliver(delivery, request.clientId, Optional.of(delivery))) {
                     queue.lastProbedOffset = delivery.offset;
-                    grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, batch);
+                    grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
                     return;
                 }
             }
@@ -361,24 +364,25 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
-    private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch batch) {
-        Optional<UnackedMessage> suspect = queue.poison.nextSuspect(claim.clientId, wanted);
+    private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest request, LeasedBatch batch) {
+        Optional<UnackedMessage> suspect = queue.poison.nextSuspect(request.clientId, wanted);
         for (Map.Entry<Long, UnackedMessage> next = queue.redeliverable.firstEntry();
-                next != null && batch.messages() < claim.messagesMax;
+                next != null && batch.messageCount() < request.messagesMax;
                 next = queue.redeliverable.higherEntry(next.getKey())) {
             UnackedMessage delivery = next.getValue();
-            if (wanted.test(delivery.offset) && queue.poison.mayDeliver(delivery, claim.clientId, suspect)) {
-                grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, batch);
+            if (wanted.test(delivery.offset) && queue.poison.mayDeliver(delivery, request.clientId, suspect)) {
+                grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, request, batch);
             }
         }
     }
 
-    private void leaseMatching(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest claim, LeasedBatch batch) {
-        FilterMatchOffsets matches = filters.matchesOf(queue, claim.filter);
-        redeliver(queue, redelivery, matches::matches, claim, batch);
+    private void leaseMatching(
+            QueueDeliveryState queue, Redelivery redelivery, LeaseRequest request, LeasedBatch batch) {
+        FilterMatchOffsets matches = filters.matchesOf(queue, request.filter);
+        redeliver(queue, redelivery, matches::matches, request, batch);
         OptionalLong next = matches.nextUndelivered();
         while (next.isPresent()) {
-            int room = Math.min(claim.messagesMax - batch.messages(), capacity(redelivery));
+            int room = Math.min(request.messagesMax - batch.messageCount(), remainingUnackedCapacity(redelivery));
             if (room <= 0) {
                 return;
             }
@@ -389,7 +393,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
             matches.onDelivered(Math.max(first, end - 1));
             if (end > first) {
-                grantLease(queue, first, (int) (end - first), 1, claim, batch);
+                grantLease(queue, first, (int) (end - first), 1, request, batch);
             }
             next = matches.nextUndelivered();
         }
@@ -401,16 +405,16 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
             Redelivery redelivery,
-            LeaseRequest claim,
+            LeaseRequest request,
             LeasedBatch batch) {
-        forgetSkipped(queue);
+        dropMessagesSkippedByReset(queue);
         groups.skipTo(queue.progress.nextUnacked(groups.scanEndOffset()));
-        boolean further = groups.areInFlightGroupsKnown() && leaseUnblocked(queue, groups, redelivery, claim, batch);
-        long limit = limit(queue);
+        boolean further = groups.areInFlightGroupsKnown() && leaseUnblocked(queue, groups, redelivery, request, batch);
+        long limit = deliverableEndOffset(queue);
         // While the consumer group fails on every message, keep looking for more ordering keys, because each key found
         // so far may be blocked by a poison message.
-        groups.scan(queue.progress.base(), limit, further || backoff.isActive())
-                .ifPresent(range -> environment.scanGroups(queue.key.queueId(), range.from(), range.limit()));
+        groups.scan(queue.progress.baseOffset(), limit, further || backoff.isActive())
+                .ifPresent(range -> environment.scanMessageGroups(queue.key.queueId(), range.from(), range.limit()));
         backlogLimited |=
                 groups.scanEndOffset() < queue.endOffset && (groups.scanEndOffset() >= limit || !groups.hasMemory());
     }
@@ -425,37 +429,37 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
             Redelivery redelivery,
-            LeaseRequest claim,
+            LeaseRequest request,
             LeasedBatch batch) {
         Optional<FilterMatchOffsets> matching =
-                claim.filter.matchesAll() ? Optional.empty() : Optional.of(filters.matchesOf(queue, claim.filter));
+                request.filter.matchesAll() ? Optional.empty() : Optional.of(filters.matchesOf(queue, request.filter));
         boolean unwanted = false;
         List<FifoDeliveryScheduler.PendingGroup> aside = new ArrayList<>();
-        while (batch.messages() < claim.messagesMax) {
+        while (batch.messageCount() < request.messagesMax) {
             Optional<FifoDeliveryScheduler.PendingGroup> next = groups.pollReadyGroup();
             if (next.isEmpty()) {
                 break;
             }
-            int before = batch.messages();
-            for (long offset : next.get().nextOffsets(claim.onePerGroup ? 1 : claim.messagesMax - before)) {
+            int before = batch.messageCount();
+            for (long offset : next.get().nextOffsets(request.onePerMessageGroup ? 1 : request.messagesMax - before)) {
                 Optional<UnackedMessage> known = Optional.ofNullable(queue.deliveries.get(offset));
                 boolean wanted = matching.isEmpty() || matching.get().matches(offset);
                 unwanted |= !wanted;
                 if (!wanted
-                        || (known.isEmpty() && capacity(redelivery) <= 0)
-                        || (known.isPresent() && !queue.poison.mayDeliver(known.get(), claim.clientId, known))) {
+                        || (known.isEmpty() && remainingUnackedCapacity(redelivery) <= 0)
+                        || (known.isPresent() && !queue.poison.mayDeliver(known.get(), request.clientId, known))) {
                     break;
                 }
                 groups.onDelivered(next.get(), offset);
                 int attempts = known.map(delivery -> delivery.lease.attempt()).orElse(0);
-                grantLease(queue, offset, 1, attempts + 1, claim, batch);
+                grantLease(queue, offset, 1, attempts + 1, request, batch);
             }
-            if (batch.messages() == before) {
+            if (batch.messageCount() == before) {
                 aside.add(next.get());
             }
         }
         groups.requeue(aside);
-        boolean isShort = batch.messages() < claim.messagesMax;
+        boolean isShort = batch.messageCount() < request.messagesMax;
         if (isShort) {
             matching.ifPresent(filterMatches -> scanMore(queue, filterMatches));
         }
@@ -463,7 +467,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     private void scanMore(QueueDeliveryState queue, FilterMatchOffsets matches) {
-        long limit = limit(queue);
+        long limit = deliverableEndOffset(queue);
         backlogLimited |= !filters.scanMore(queue, matches, limit)
                 || (matches.scanEndOffset() >= limit && limit < queue.endOffset);
     }
@@ -478,7 +482,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     void onGroupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
         QueueDeliveryState queue = leases.queue(queueId);
-        FifoDeliveryScheduler groups = queue.groups.orElseThrow();
+        FifoDeliveryScheduler groups = queue.fifoScheduler.orElseThrow();
         leases.dropBelow(queueId, minOffset);
         groups.onScanned(first, hashes);
         checkQueue(queue);
@@ -498,13 +502,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     void reapplyFilters() {
         if (filters.hasFilters()) {
             leases.queues().stream()
-                    .filter(queue -> queue.progress.base() < queue.endOffset)
+                    .filter(queue -> queue.progress.baseOffset() < queue.endOffset)
                     .forEach(this::applyFilters);
         }
     }
 
     private void applyFilters(QueueDeliveryState queue) {
-        filters.matches(queue, limit(queue)).ifPresent(matches -> {
+        filters.matches(queue, deliverableEndOffset(queue)).ifPresent(matches -> {
             deferUnmatched(queue, matches);
             if (!matches.acceptsAll()) {
                 skipUnmatched(queue, matches);
@@ -516,11 +520,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Sets aside FIFO messages that match no connected consumer, so that they do not block their message group. */
     private static void deferUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
-        if (queue.groups.isPresent()) {
-            if (!queue.onlineMatches.containsAll(matches.online())) {
+        if (queue.fifoScheduler.isPresent()) {
+            if (!queue.onlineFilterMatches.containsAll(matches.online())) {
                 queue.restoreDeferred();
             }
-            queue.onlineMatches = matches.online();
+            queue.onlineFilterMatches = matches.online();
             queue.deferredEndOffset = Math.max(queue.deferredEndOffset, matches.onlineScannedUpTo());
         }
     }
@@ -528,7 +532,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches queueMatches) {
         long decided = queueMatches.scannedUpTo();
         if (decided > queue.filteredUpTo) {
-            long from = Math.max(queue.filteredUpTo, queue.progress.base());
+            long from = Math.max(queue.filteredUpTo, queue.progress.baseOffset());
             skipUnmatched(queue, queueMatches, from, decided);
             queue.filteredUpTo = decided;
             queueMatches.offline().forEach(matches -> matches.removeBelow(decided));
@@ -553,10 +557,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
         long before = Math.min(queue.endOffset - config.offsetSpanMax(), matches.onlineScannedUpTo());
-        long base = queue.progress.base();
+        long base = queue.progress.baseOffset();
         if (leases.isAckMemoryFull() && base < before && !matches.offline().isEmpty()) {
             skipUnmatched(queue, matches.withoutOffline(), base, before);
-            if (queue.progress.base() > base) {
+            if (queue.progress.baseOffset() > base) {
                 environment.onEvicted(queue.key.queueId(), before);
             }
         }
@@ -586,9 +590,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     private void grantLease(
-            QueueDeliveryState queue, long first, int count, int attempt, LeaseRequest claim, LeasedBatch batch) {
+            QueueDeliveryState queue, long first, int count, int attempt, LeaseRequest request, LeasedBatch batch) {
         Lease lease = new Lease(
-                attempt, claim.visibleAtMillis, claim.nonce, claim.clientId, claim.attemptKey, claim.kind, "");
+                attempt,
+                request.visibleAtMillis,
+                request.nonce,
+                request.clientId,
+                request.attemptKey,
+                request.kind,
+                "");
         batch.add(new LeasedBatch.LeasedRange(queue, first, count, lease));
         leases.lease(queue, first, count, lease);
     }
@@ -601,8 +611,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     @Override
     public void checkQueue(QueueDeliveryState queue) {
-        if (!queue.scheduled && queue.hasMessages()) {
-            queue.scheduled = true;
+        if (!queue.inReadyQueues && queue.hasMessages()) {
+            queue.inReadyQueues = true;
             readyQueues.addLast(queue);
         }
         resumeFilterScan(queue);
@@ -614,13 +624,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * even while nobody polls.
      */
     private void resumeFilterScan(QueueDeliveryState queue) {
-        long base = queue.progress.base();
+        long base = queue.progress.baseOffset();
         if (filters.hasFilters()
                 && base >= queue.filteredUpTo
                 && base < queue.endOffset
                 && base != queue.lastFilterScanOffset) {
             queue.lastFilterScanOffset = base;
-            filters.matches(queue, limit(queue));
+            filters.matches(queue, deliverableEndOffset(queue));
         }
     }
 
@@ -629,9 +639,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * the memory for tracking out-of-order acknowledgements is exhausted, it is at most a fixed distance after the
      * first unacknowledged message.
      */
-    private long limit(QueueDeliveryState queue) {
+    private long deliverableEndOffset(QueueDeliveryState queue) {
         return leases.isAckMemoryFull()
-                ? Math.min(queue.endOffset, queue.progress.base() + config.offsetSpanMax())
+                ? Math.min(queue.endOffset, queue.progress.baseOffset() + config.offsetSpanMax())
                 : queue.endOffset;
     }
 }

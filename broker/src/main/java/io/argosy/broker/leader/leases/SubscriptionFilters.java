@@ -60,7 +60,7 @@ final class SubscriptionFilters {
         Optional<ActiveFilters> activeFilters(Collection<MessageFilter> filterByClient);
 
         /** Records that a client of the consumer group subscribes to all messages of the topic, without a filter. */
-        void onUnfilteredUse();
+        void onUnfilteredSubscription();
 
         /**
          * Searches the queue for more messages that match a filter, from where the last search ended up to offset
@@ -72,7 +72,7 @@ final class SubscriptionFilters {
          * Looks up the message group (ordering key) of each message in an offset range. The result is passed
          * asynchronously to {@link SubscriptionDispatcher#onGroupsScanned}.
          */
-        void scanGroups(int queueId, long from, long limit);
+        void scanMessageGroups(int queueId, long from, long limit);
 
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void onDropped(int queueId, long offset);
@@ -174,7 +174,7 @@ final class SubscriptionFilters {
         MessageFilter before = filterByClient.put(clientId, filter);
         filteringClientCount += (filter.matchesAll() ? 0 : 1) - (before == null || before.matchesAll() ? 0 : 1);
         if (filter.matchesAll()) {
-            environment.onUnfilteredUse();
+            environment.onUnfilteredSubscription();
         } else {
             // The result is unused: the call records that this filter is in use, which must happen even if the topic
             // has no messages yet.
@@ -199,7 +199,7 @@ final class SubscriptionFilters {
             QueueDeliveryState queue,
             MessageFilter filter) {
         FilterMatchOffsets matches = known.computeIfAbsent(queue.key.queueId(), id -> new HashMap<>())
-                .computeIfAbsent(filter, first -> new FilterMatchOffsets(first, queue.progress.base(), memory));
+                .computeIfAbsent(filter, first -> new FilterMatchOffsets(first, queue.progress.baseOffset(), memory));
         matches.removeAcked(queue.progress);
         return matches;
     }
@@ -263,7 +263,8 @@ final class SubscriptionFilters {
                 .orElse(0);
         matches.online.stream()
                 .filter(ahead -> ahead.scanEndOffset() < furthest
-                        && (queue.groups.isPresent() || ahead.nextUndelivered().isEmpty()))
+                        && (queue.fifoScheduler.isPresent()
+                                || ahead.nextUndelivered().isEmpty()))
                 .forEach(ahead -> scanMore(queue, ahead, limit));
         matches.offline.stream()
                 .filter(ahead -> ahead.scanEndOffset() < furthest)

@@ -10,28 +10,28 @@ final class UnackedMessage {
 
     enum State {
         /** The message is leased, and invisible to other consumers until the lease expires. */
-        OUT,
+        IN_FLIGHT,
         /** The message is waiting for redelivery. */
-        COMES_AGAIN,
+        AWAITING_RETRY,
         /** The message is being moved to the dead-letter queue. */
-        TO_LETTERS
+        MOVING_TO_DLQ
     }
 
     final QueueDeliveryState queue;
     final long offset;
     Lease lease;
-    State state = State.OUT;
+    State state = State.IN_FLIGHT;
     /**
      * Why the last delivery attempt of this message failed. This is not replicated. A new leader assumes a negative
      * acknowledgement if the lease has an error text, and otherwise a timeout.
      */
-    DeliveryFailureKind outcome;
+    DeliveryFailureKind failureKind;
 
     /**
      * Whether the consumer may never have received this message, because a connection ended or the leader changed after
      * it was sent. If so, the expiry of its lease is not blamed on the message.
      */
-    boolean maybeLost;
+    boolean maybeUndelivered;
 
     /** The time, on the monotonic clock, when this message's lease was granted or last changed. */
     long leasedNanos;
@@ -49,6 +49,6 @@ final class UnackedMessage {
         this.queue = queue;
         this.offset = offset;
         this.lease = lease;
-        this.outcome = lease.failure().isEmpty() ? DeliveryFailureKind.TIME_OVER : DeliveryFailureKind.REFUSED;
+        this.failureKind = lease.failure().isEmpty() ? DeliveryFailureKind.ACK_TIMEOUT : DeliveryFailureKind.NACKED;
     }
 }

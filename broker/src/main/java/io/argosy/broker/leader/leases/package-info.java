@@ -6,14 +6,14 @@
  * <ul>
  *   <li>{@code OUT}: the message is leased, and invisible to other consumers until the lease expires.
  *   <li>{@code COMES_AGAIN}: the lease has expired, and the message waits for redelivery.
- *   <li>{@code TO_LETTERS}: the last attempt has ended, and the message is being moved to the dead-letter queue.
+ *   <li>{@code MOVING_TO_DLQ}: the last attempt has ended, and the message is being moved to the dead-letter queue.
  * </ul>
  * <pre>
  * from         to           event
  * (none)       OUT          a consumer receives the message, or a new leader loads its lease
  * OUT          OUT          the lease is renewed, changed or negatively acknowledged, or its consumer is gone
  * OUT          COMES_AGAIN  the lease expires and attempts remain, or the response was never sent
- * OUT          TO_LETTERS   the lease of the last attempt expires
+ * OUT          MOVING_TO_DLQ   the lease of the last attempt expires
  * COMES_AGAIN  OUT          the message is redelivered, or reserved for a move to the dead-letter queue
  * any          (none)       the message is acknowledged, dead-lettered, skipped or deleted by retention
  * </pre>

@@ -31,7 +31,7 @@ public interface AtomicAckClaimer {
          * @param onAcked must be run after the log entry has acknowledged the messages, to update the leader's
          *     in-memory state
          */
-        record Held(List<ConditionalEnqueue.LeasedMessage> leases, Runnable onAcked) implements Claim {}
+        record ClaimedLeases(List<ConditionalEnqueue.LeasedMessage> leases, Runnable onAcked) implements Claim {}
 
         record Rejected(BrokerError error) implements Claim {}
 

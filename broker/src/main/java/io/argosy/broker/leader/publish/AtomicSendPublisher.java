@@ -168,20 +168,20 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 }
                 message.topicId = topic.topicId();
                 if (message.isOrdered()) {
-                    message.queueId = topic.queueOfGroup(message.groupHash);
+                    message.queueId = topic.queueOfMessageGroup(message.groupHash);
                 } else if (!topic.hasQueue(message.queueId)) {
                     message.queueId = Integer.remainderUnsigned(any, topic.queueCount());
                 }
             }
             messages.sort(Comparator.<IncomingMessage>comparingInt(message -> message.topicId)
                     .thenComparingInt(message -> message.queueId)
-                    .thenComparingInt(message -> message.number));
-            if (request.acknowledged().isEmpty()) {
+                    .thenComparingInt(message -> message.indexInRequest));
+            if (request.messagesToAck().isEmpty()) {
                 propose(List.of(), () -> {});
                 return;
             }
-            ackClaimer.claim(request.acknowledged(), context, claim -> {
-                if (claim instanceof AtomicAckClaimer.Claim.Held held) {
+            ackClaimer.claim(request.messagesToAck(), context, claim -> {
+                if (claim instanceof AtomicAckClaimer.Claim.ClaimedLeases held) {
                     propose(held.leases(), held.onAcked());
                 } else if (claim instanceof AtomicAckClaimer.Claim.Rejected rejected) {
                     completion.reject(rejected.error());
@@ -195,7 +195,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             long now = clock.millis();
             IncomingMessage first = messages.get(0);
             int bytes = messages.stream().mapToInt(message -> message.length).sum();
-            String who = features.isOn(Feature.USER_SCOPED_CLIENTS) ? context.client() : context.clientId();
+            String who = features.isOn(Feature.USER_SCOPED_CLIENTS) ? context.uniqueClientKey() : context.clientId();
             PublishBatch.Builder batch = new PublishBatch.Builder(
                     first.topicId, first.queueId, now, ClientHash.of(who), messages.size(), bytes);
             List<ConditionalEnqueue.QueueTarget> places = new ArrayList<>();
@@ -226,7 +226,9 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             switch (placed.outcome()) {
                 case DONE -> {
                     settled.run();
-                    resolver.gate().respond(messages.get(0).topicId, sizeBytes, () -> onStored(placed.locations()));
+                    resolver.gate()
+                            .respondWithThrottling(
+                                    messages.get(0).topicId, sizeBytes, () -> onStored(placed.locations()));
                 }
                 case NO_CAUSE ->
                     completion.reject(
@@ -245,7 +247,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
         private void onStored(List<MessageLocation> slots) {
             QueueOffset[] places = new QueueOffset[slots.size()];
             for (int i = 0; i < places.length; i++) {
-                places[messages.get(i).number] =
+                places[messages.get(i).indexInRequest] =
                         new QueueOffset(slots.get(i).queueId(), slots.get(i).offset());
             }
             completion.complete(List.of(places));

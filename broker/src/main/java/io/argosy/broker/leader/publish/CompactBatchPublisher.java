@@ -62,10 +62,10 @@ public record CompactBatchPublisher(
     private static final int HOST_BYTES_MAX = 255;
 
     /** The minimum number of batches in a request for combining them into one log entry. Fewer gain little. */
-    private static final int MULTI_BATCHES_MIN = 16;
+    private static final int COMBINED_ENTRY_BATCHES_MIN = 16;
 
     /** The maximum size, compressed and uncompressed, of a batch that may share a log entry with other queues. */
-    private static final int PART_BYTES_MAX = 8 << 10;
+    private static final int COMBINABLE_BATCH_BYTES_MAX = 8 << 10;
 
     /**
      * The maximum total size of the batches that are combined into one Raft log entry.
@@ -74,7 +74,7 @@ public record CompactBatchPublisher(
      * read takes about this many bytes from disk anyway. The limit also keeps an entry below 65,536 messages, because
      * every message body has at least one byte.
      */
-    private static final int MULTI_BYTES_MAX = 32 << 10;
+    private static final int COMBINED_ENTRY_BYTES_MAX = 32 << 10;
 
     /** Publishes a batch in a log entry of its own. */
     private void publish(
@@ -105,7 +105,7 @@ public record CompactBatchPublisher(
 
     @Override
     public Writer openWriter(Caller caller, String topic, int batchCount) {
-        boolean shares = batchCount >= MULTI_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
+        boolean shares = batchCount >= COMBINED_ENTRY_BATCHES_MIN && features.isOn(Feature.MULTI_QUEUE_ENTRIES);
         return new RequestWriter(
                 caller,
                 topic,
@@ -138,7 +138,7 @@ public record CompactBatchPublisher(
         public void publish(byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
             int partBytes = Math.max(batchBytes, CompactBatch.declaredBodiesBytes(bytes, batchAt, batchBytes));
             if (sharedTopic.isEmpty()
-                    || partBytes > PART_BYTES_MAX
+                    || partBytes > COMBINABLE_BATCH_BYTES_MAX
                     || !CompactBatch.declaresVersion1(bytes, batchAt, batchBytes)) {
                 flush();
                 CompactBatchPublisher.this.publish(caller, topic, bytes, batchAt, batchBytes, completion);
@@ -151,7 +151,7 @@ public record CompactBatchPublisher(
                 completion.reject(invalid.get());
                 return;
             }
-            if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
+            if (sizeBytes + partBytes > COMBINED_ENTRY_BYTES_MAX) {
                 flush();
             }
             CompactBatch.stampHeader(
@@ -176,7 +176,8 @@ public record CompactBatchPublisher(
             Consumer<Outcome<MultiQueuePublishOutcome>> respond = outcome -> {
                 for (int i = 0; i < waiting.size(); i++) {
                     Outcome<Long> result = outcome instanceof Outcome.Done<MultiQueuePublishOutcome> done
-                            ? toOffsetOutcome(view, done.result().batches().get(i))
+                            ? toOffsetOutcome(
+                                    view, done.result().batchOutcomes().get(i))
                             : outcome.asFailure();
                     result.complete(waiting.get(i));
                 }
@@ -184,7 +185,7 @@ public record CompactBatchPublisher(
             proposer.propose(
                     payload,
                     MultiQueuePublishOutcome.class,
-                    topics.gate().throttled(view.topicId(), payload.remaining(), respond));
+                    topics.gate().withThrottling(view.topicId(), payload.remaining(), respond));
         }
     }
 
@@ -220,7 +221,8 @@ public record CompactBatchPublisher(
                     "as single messages the batch may take " + CompactBatchExpander.bytesMax(batch) + " bytes, at most "
                             + EXPANDED_BYTES_MAX + " are allowed with message groups");
         }
-        if (batch.isPending() && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
+        if (batch.hasDelayedOrHalfMessages()
+                && batch.bornHost().getBytes(StandardCharsets.UTF_8).length > HOST_BYTES_MAX) {
             return error(
                     ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE,
                     "the host name must be at most " + HOST_BYTES_MAX
@@ -255,15 +257,15 @@ public record CompactBatchPublisher(
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
-            if (cursor.propertiesLength() == 0 && cursor.systemLength() == 0 && !batch.hasMessageGroups()) {
+            if (cursor.propertiesLength() == 0 && cursor.systemPropertiesLength() == 0 && !batch.hasMessageGroups()) {
                 continue;
             }
             if (!scan.scanAttributes(
                     bytes,
                     cursor.propertiesPosition(),
                     cursor.propertiesLength(),
-                    cursor.systemPosition(),
-                    cursor.systemLength())) {
+                    cursor.systemPropertiesPosition(),
+                    cursor.systemPropertiesLength())) {
                 return error(
                         ErrorCode.MESSAGE_CORRUPTED,
                         "attributes of message " + cursor.ordinal() + ": " + scan.problem());
@@ -284,14 +286,14 @@ public record CompactBatchPublisher(
     }
 
     private Optional<BrokerError> checkDelay(CompactBatch batch, TopicView topic) {
-        if (!batch.isPending()) {
+        if (!batch.hasDelayedOrHalfMessages()) {
             return Optional.empty();
         }
         long last = IntStream.range(0, batch.count())
                 .mapToLong(batch::dueMillis)
                 .max()
                 .orElseThrow();
-        return delays.problem(PendingReleaseCondition.ofCode(last), clock.millis())
+        return delays.admissionError(PendingReleaseCondition.ofCode(last), clock.millis())
                 .or(() -> delays.checkBudget(topic));
     }
 
@@ -306,19 +308,21 @@ public record CompactBatchPublisher(
         CompactBatch batch = CompactBatch.of(payload);
         Consumer<Outcome<PublishOutcome>> respond = outcome -> outcome.then(stored -> toOffsetOutcome(topic, stored))
                 .then(first -> new Outcome.Done<>(
-                        batch.isPending() ? delays.pendingTable().tickets().toClient(first) : first))
+                        batch.hasDelayedOrHalfMessages()
+                                ? delays.pendingTable().tickets().toClientTicket(first)
+                                : first))
                 .complete(completion);
         proposer.propose(
-                batch.isPending()
+                batch.hasDelayedOrHalfMessages()
                         ? new StorePendingBatch(
                                         batch.timestampMillis(),
                                         caller.identity().user(),
-                                        caller.localName(topic.name()),
+                                        caller.clientVisibleTopicName(topic.name()),
                                         batch)
                                 .encode()
                         : payload,
                 PublishOutcome.class,
-                topics.gate().throttled(topic.topicId(), payload.remaining(), respond));
+                topics.gate().withThrottling(topic.topicId(), payload.remaining(), respond));
     }
 
     /**

@@ -14,7 +14,7 @@ import java.util.Optional;
 final class IncomingMessage {
 
     /** The index of the message in its request. */
-    final int number;
+    final int indexInRequest;
 
     final String topicName;
     final ByteBuffer bytes;
@@ -69,8 +69,8 @@ final class IncomingMessage {
      *
      * @param remoting whether the producer uses RocketMQ's remoting protocol, which has different validation rules
      */
-    IncomingMessage(ProtoMessageValidator scan, int number, String topicName, boolean remoting) {
-        this.number = number;
+    IncomingMessage(ProtoMessageValidator scan, int indexInRequest, String topicName, boolean remoting) {
+        this.indexInRequest = indexInRequest;
         this.topicName = topicName;
         bytes = scan.bytes();
         position = scan.messagePosition();
@@ -108,6 +108,6 @@ final class IncomingMessage {
     }
 
     String id() {
-        return MessageValidator.text(bytes, idPosition, idLength);
+        return MessageValidator.decodeText(bytes, idPosition, idLength);
     }
 }

@@ -11,7 +11,7 @@ import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.CommandProposer.Outcome;
 import io.argosy.broker.leader.core.TopicAccessChecker;
-import io.argosy.broker.leader.publish.SendBatcher.LaneKey;
+import io.argosy.broker.leader.publish.SendBatcher.BatchQueueKey;
 import io.argosy.broker.leader.publish.SendBatcher.Producer;
 import io.argosy.broker.leader.publish.SendBatcher.RequestPart;
 import io.argosy.broker.leader.remoting.OffsetIdTopicNumbers;
@@ -47,7 +47,7 @@ public final class MessagePublisher implements Publisher {
     /** Tells the client when to retry. RocketMQ gRPC clients ignore it and use their own backoff. */
     private static final String RETRY_HINT = "; retry-after=1000ms";
 
-    private final SendBatcher entries;
+    private final SendBatcher batcher;
     private final PublishTopicResolver topics;
     private final DelayedMessageAdmission delays;
     private final InstantSource clock;
@@ -59,7 +59,7 @@ public final class MessagePublisher implements Publisher {
             DelayedMessageAdmission delays,
             InstantSource clock) {
         this.delays = delays;
-        this.entries = new SendBatcher(proposer, topics.gate(), clock);
+        this.batcher = new SendBatcher(proposer, topics.gate(), clock);
         this.topics = topics;
         this.clock = clock;
     }
@@ -83,7 +83,7 @@ public final class MessagePublisher implements Publisher {
         private String topicName = "";
 
         /** The deduplication ID of a remoting producer; 0 for other producers, which use their client ID. */
-        private final long sender;
+        private final long senderId;
 
         /**
          * The number of queues that the topic's ordering keys are hashed over; see {@link MessageGroupPartitioner}. The
@@ -99,7 +99,7 @@ public final class MessagePublisher implements Publisher {
         SendOperation(CallContext context, SendRequest request, Completion<SendResult> completion) {
             this.context = context;
             this.request = request;
-            this.sender = request.senderId();
+            this.senderId = request.senderId();
             this.completion = completion;
         }
 
@@ -136,7 +136,7 @@ public final class MessagePublisher implements Publisher {
                 } else if (!scan.topicEquals(messages.get(0).bytes, topicPosition, topicLength)) {
                     return corruptionError("messages of one request must have the same topic");
                 }
-                messages.add(new IncomingMessage(scan, messages.size(), topicName, sender != 0));
+                messages.add(new IncomingMessage(scan, messages.size(), topicName, senderId != 0));
             }
             return messages.isEmpty() ? corruptionError("the request has no message") : Optional.empty();
         }
@@ -160,7 +160,7 @@ public final class MessagePublisher implements Publisher {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     publishTo(topic.result());
                 } else {
-                    failed(found, messages);
+                    failMessages(found, messages);
                     close();
                 }
             });
@@ -175,14 +175,14 @@ public final class MessagePublisher implements Publisher {
 
         private void publishTo(TopicView topic) {
             long now = clock.millis();
-            fifoQueueCount = topic.isFifo() && delays.mayOrderInBatches() ? topic.effectiveFifoQueues() : 0;
+            fifoQueueCount = topic.isFifo() && delays.supportsFifoBatches() ? topic.effectiveFifoQueueCount() : 0;
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
                     message.condition = message.condition.filter(condition -> delays.isDelayed(condition, now));
                     message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
                             .or(() -> checkQueueExists(message, topic))
-                            .or(() -> message.condition.flatMap(
-                                    condition -> delays.problem(condition, now).or(() -> delays.checkBudget(topic))));
+                            .or(() -> message.condition.flatMap(condition ->
+                                    delays.admissionError(condition, now).or(() -> delays.checkBudget(topic))));
                 }
             }
             if (allRejected()) {
@@ -204,7 +204,7 @@ public final class MessagePublisher implements Publisher {
          * redirected to another queue, because the producer may rely on its choice for ordering.
          */
         private Optional<BrokerError> checkQueueExists(IncomingMessage message, TopicView topic) {
-            return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
+            return senderId == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()
                     : error(
                             ErrorCode.NOT_FOUND,
@@ -218,11 +218,11 @@ public final class MessagePublisher implements Publisher {
          * first.
          */
         private String client() {
-            if (sender != 0) {
+            if (senderId != 0) {
                 // A remoting producer's client ID differs from replica to replica, so use its sender ID.
-                return (delays.supportsUserNames() ? context.identity().user() : "") + '#' + sender;
+                return (delays.supportsUserNames() ? context.identity().user() : "") + '#' + senderId;
             }
-            return delays.supportsUserNames() ? context.client() : context.clientId();
+            return delays.supportsUserNames() ? context.uniqueClientKey() : context.clientId();
         }
 
         /** Assigns a queue to each message, using the producer's choice if it is valid. */
@@ -233,7 +233,7 @@ public final class MessagePublisher implements Publisher {
                     // For an ordered message, ignore the producer's queue choice and derive the queue from the ordering
                     // key. Client libraries use different hash functions, so they would send the same key to different
                     // queues.
-                    message.queueId = topic.queueOfGroup(message.groupHash);
+                    message.queueId = topic.queueOfMessageGroup(message.groupHash);
                     continue;
                 }
                 int wanted = message.queueId == ProtoMessageValidator.ABSENT ? 0 : message.queueId;
@@ -280,16 +280,17 @@ public final class MessagePublisher implements Publisher {
         }
 
         private void propose(TopicView topic, QueueBatch part, Producer producer, long nowMillis) {
-            LaneKey lane = new LaneKey(context.client(), topic.topicId(), part.queueId, part.batchingKey());
+            BatchQueueKey lane =
+                    new BatchQueueKey(context.uniqueClientKey(), topic.topicId(), part.queueId, part.batchingKey());
             RequestPart requestPart = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
                 if (outcome instanceof Outcome.Done<PublishOutcome> done) {
                     onCommitted(part, topic, done.result(), first);
                 } else {
-                    failed(outcome, part.messages);
+                    failMessages(outcome, part.messages);
                 }
                 close();
             });
-            entries.add(lane, producer, requestPart, nowMillis);
+            batcher.add(lane, producer, requestPart, nowMillis);
         }
 
         /**
@@ -308,7 +309,7 @@ public final class MessagePublisher implements Publisher {
                 IncomingMessage message = part.messages.get(i);
                 if (message.condition.isEmpty()) {
                     message.offset = outcome.offset(first + i);
-                    if (sender != 0) {
+                    if (senderId != 0) {
                         message.topicNumber = OffsetIdTopicNumbers.number(delays.brokerGroup(), topic.topicId());
                     }
                 } else {
@@ -320,7 +321,7 @@ public final class MessagePublisher implements Publisher {
         /** Gives a stored transactional message its transaction ID, and a delayed message its recall handle. */
         private void setPendingResult(
                 IncomingMessage message, PendingReleaseCondition condition, TopicView topic, long ticket) {
-            long clientTicket = delays.pendingTable().tickets().toClient(ticket);
+            long clientTicket = delays.pendingTable().tickets().toClientTicket(ticket);
             Optional<String> name = Optional.of(
                     new RecallHandle(delays.brokerGroup(), topic.topicId(), condition, clientTicket, message.id())
                             .encode());
@@ -331,7 +332,7 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        private void failed(Outcome<?> outcome, List<IncomingMessage> affected) {
+        private void failMessages(Outcome<?> outcome, List<IncomingMessage> affected) {
             if (outcome instanceof Outcome.NotLeader) {
                 notLeader = true;
             } else if (outcome instanceof Outcome.Unknown) {
@@ -386,17 +387,17 @@ public final class MessagePublisher implements Publisher {
     private static final class QueueBatch {
 
         final int queueId;
-        final boolean isPending;
+        final boolean isDelayedOrTransactional;
         final List<IncomingMessage> messages = new ArrayList<>(1);
         int messageBytes;
 
         QueueBatch(IncomingMessage first) {
             queueId = first.queueId;
-            isPending = first.condition.isPresent();
+            isDelayedOrTransactional = first.condition.isPresent();
         }
 
         boolean accepts(IncomingMessage message) {
-            return message.queueId == queueId && message.condition.isPresent() == isPending;
+            return message.queueId == queueId && message.condition.isPresent() == isDelayedOrTransactional;
         }
 
         boolean hasRoomFor(IncomingMessage message) {

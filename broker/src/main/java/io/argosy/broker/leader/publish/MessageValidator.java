@@ -36,20 +36,20 @@ final class MessageValidator {
      *     and properties
      */
     static Optional<BrokerError> validate(ProtoMessageValidator message, boolean remoting) {
-        return body(message)
+        return checkBody(message)
                 .or(() -> checkMessageId(message))
                 .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
-                .or(() -> type(message));
+                .or(() -> checkMessageType(message));
     }
 
     private static Optional<BrokerError> checkRemotingAttributes(ProtoMessageValidator message) {
         // Compute the size of the attributes as RocketMQ's remoting protocol encodes them, which adds two separator
         // bytes per property and one per key.
         long bytes = attributeBytes(message) + 2L * message.userPropertyCount() + message.keyCount();
-        return RemotingAttributeRules.size(message.topic(), bytes)
-                .or(() -> message.tag().flatMap(RemotingAttributeRules::tag))
+        return RemotingAttributeRules.checkSize(message.topic(), bytes)
+                .or(() -> message.tag().flatMap(RemotingAttributeRules::checkTag))
                 .map(MessageValidator::error)
-                .or(() -> keys(message, RemotingAttributeRules::key))
+                .or(() -> checkKeys(message, RemotingAttributeRules::checkKey))
                 .or(() -> checkEachUserProperty(message))
                 .or(() -> checkMessageGroup(message));
     }
@@ -63,13 +63,13 @@ final class MessageValidator {
      * first rule that is violated.
      */
     static Optional<BrokerError> checkAttributes(ProtoMessageValidator message) {
-        return tag(message)
-                .or(() -> keys(message, MessageAttributeRules::key))
+        return checkTag(message)
+                .or(() -> checkKeys(message, MessageAttributeRules::checkKey))
                 .or(() -> checkUserProperties(message))
                 .or(() -> checkMessageGroup(message));
     }
 
-    private static Optional<BrokerError> body(ProtoMessageValidator message) {
+    private static Optional<BrokerError> checkBody(ProtoMessageValidator message) {
         if (message.bodyLength() == 0) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "the body is empty");
         }
@@ -94,20 +94,20 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    private static Optional<BrokerError> tag(ProtoMessageValidator message) {
+    private static Optional<BrokerError> checkTag(ProtoMessageValidator message) {
         return message.tagLength() == 0
                 ? Optional.empty()
-                : MessageAttributeRules.tag(message.tag().orElse("")).map(MessageValidator::error);
+                : MessageAttributeRules.checkTag(message.tag().orElse("")).map(MessageValidator::error);
     }
 
-    private static Optional<BrokerError> keys(
+    private static Optional<BrokerError> checkKeys(
             ProtoMessageValidator message, Function<String, Optional<MessageAttributeRules.Violation>> rule) {
         if (message.keyCount() == 0) {
             return Optional.empty();
         }
         List<BrokerError> found = new ArrayList<>(0);
-        message.keys((bytes, position, length) -> {
-            rule.apply(text(bytes, position, length))
+        message.visitKeys((bytes, position, length) -> {
+            rule.apply(decodeText(bytes, position, length))
                     .map(MessageValidator::error)
                     .ifPresent(found::add);
             return found.isEmpty();
@@ -126,8 +126,9 @@ final class MessageValidator {
             return Optional.empty();
         }
         List<BrokerError> found = new ArrayList<>(0);
-        message.userProperties((in, keyPosition, keyLength, valuePosition, valueLength) -> {
-            MessageAttributeRules.checkProperty(text(in, keyPosition, keyLength), text(in, valuePosition, valueLength))
+        message.visitUserProperties((in, keyPosition, keyLength, valuePosition, valueLength) -> {
+            MessageAttributeRules.checkProperty(
+                            decodeText(in, keyPosition, keyLength), decodeText(in, valuePosition, valueLength))
                     .map(MessageValidator::error)
                     .ifPresent(found::add);
             return found.isEmpty();
@@ -155,7 +156,7 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    private static Optional<BrokerError> type(ProtoMessageValidator message) {
+    private static Optional<BrokerError> checkMessageType(ProtoMessageValidator message) {
         if (message.hasPriority()) {
             return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.PRIORITIES);
         }
@@ -163,7 +164,7 @@ final class MessageValidator {
             return error(ErrorCode.UNSUPPORTED, UnsupportedFeatures.LITE_TOPICS);
         }
         int declared = message.messageType();
-        int derived = message.derivedType();
+        int derived = message.derivedMessageType();
         if (declared == ProtoMessageValidator.TYPE_TRANSACTION && derived == ProtoMessageValidator.TYPE_NORMAL) {
             derived = ProtoMessageValidator.TYPE_TRANSACTION;
         }
@@ -211,10 +212,10 @@ final class MessageValidator {
     private static boolean isBlank(ByteBuffer bytes, int position, int length) {
         return length == 0
                 || ((bytes.get(position) <= ' ')
-                        && text(bytes, position, length).isBlank());
+                        && decodeText(bytes, position, length).isBlank());
     }
 
-    static String text(ByteBuffer bytes, int position, int length) {
+    static String decodeText(ByteBuffer bytes, int position, int length) {
         byte[] copy = new byte[length];
         bytes.get(position, copy);
         return new String(copy, StandardCharsets.UTF_8);

@@ -47,16 +47,16 @@ public final class PublishTopicResolver {
     private final AutoCreate autoCreate;
     private final Duration retention;
     private final TopicAutoCreateGuard autoCreateGuard;
-    private final BooleanSupplier maySpread;
+    private final BooleanSupplier mayExtendToBrokerGroup;
     private final WriteGate gate;
-    private final RecreatedTopicDetector deleted;
+    private final RecreatedTopicDetector recreatedTopicDetector;
     private final InstantSource clock;
     private final LongAdder lookups = new LongAdder();
 
     /**
      * @param retention the retention period of auto-created topics
      * @param autoCreateGuard checks that no other broker group already hosts the topic
-     * @param maySpread whether the feature level allows a {@link ExtendTopicToBrokerGroup} command
+     * @param mayExtendToBrokerGroup whether the feature level allows a {@link ExtendTopicToBrokerGroup} command
      */
     public PublishTopicResolver(
             CommandProposer proposer,
@@ -65,7 +65,7 @@ public final class PublishTopicResolver {
             AutoCreate autoCreate,
             Duration retention,
             TopicAutoCreateGuard autoCreateGuard,
-            BooleanSupplier maySpread,
+            BooleanSupplier mayExtendToBrokerGroup,
             WriteGate gate,
             InstantSource clock) {
         this.proposer = proposer;
@@ -73,9 +73,9 @@ public final class PublishTopicResolver {
         this.autoCreate = autoCreate;
         this.retention = retention;
         this.autoCreateGuard = autoCreateGuard;
-        this.maySpread = maySpread;
+        this.mayExtendToBrokerGroup = mayExtendToBrokerGroup;
         this.gate = gate;
-        this.deleted = new RecreatedTopicDetector(topics, clock);
+        this.recreatedTopicDetector = new RecreatedTopicDetector(topics, clock);
         this.clock = clock;
     }
 
@@ -91,7 +91,7 @@ public final class PublishTopicResolver {
     /** Returns why the caller may not send to the topic. Unlike {@link #resolve}, this creates no topic. */
     Optional<BrokerError> rejection(Caller caller, String name) {
         try {
-            var unused = topicAccess.find(caller, Use.WRITE, name);
+            var unused = topicAccess.findAuthorizedTopic(caller, Use.WRITE, name);
             return Optional.empty();
         } catch (BrokerError rejection) {
             return Optional.of(rejection);
@@ -102,10 +102,10 @@ public final class PublishTopicResolver {
     Optional<TopicView> writableTopic(Caller caller, String name) {
         lookups.increment();
         try {
-            return gate.closed().isPresent()
+            return gate.rejectionReason().isPresent()
                     ? Optional.empty()
                     : topicAccess
-                            .find(caller, Use.WRITE, name)
+                            .findAuthorizedTopic(caller, Use.WRITE, name)
                             .filter(topic -> checkWritable(topic).isDone());
         } catch (BrokerError rejection) {
             return Optional.empty();
@@ -126,14 +126,14 @@ public final class PublishTopicResolver {
     public void resolve(
             Caller caller, String name, TopicType type, int queueCount, Consumer<Outcome<TopicView>> listener) {
         lookups.increment();
-        Optional<String> closed = gate.closed();
+        Optional<String> closed = gate.rejectionReason();
         if (closed.isPresent()) {
             listener.accept(new Outcome.Busy<>(closed.get()));
             return;
         }
         Optional<TopicView> topic;
         try {
-            topic = topicAccess.find(caller, Use.WRITE, name);
+            topic = topicAccess.findAuthorizedTopic(caller, Use.WRITE, name);
         } catch (BrokerError rejection) {
             listener.accept(new Outcome.Rejected<>(rejection));
             return;
@@ -143,7 +143,7 @@ public final class PublishTopicResolver {
         } else if (ResourceNames.isRetryTopic(name)) {
             create(caller, name, 1, type, listener); // Retry topics are local to each broker group.
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
-            autoCreateGuard.checkCreation(name, reason -> {
+            autoCreateGuard.checkTopicCreation(name, reason -> {
                 if (reason.isPresent()) {
                     listener.accept(new Outcome.Rejected<>(new BrokerError(
                             ErrorCode.TOPIC_NOT_FOUND, "topic " + name + " is not hosted here: " + reason.get())));
@@ -158,7 +158,7 @@ public final class PublishTopicResolver {
 
     /** Returns the topic if it currently accepts messages, and otherwise a retriable failure. */
     private Outcome<TopicView> checkWritable(TopicView topic) {
-        Optional<String> full = gate.closed(topic);
+        Optional<String> full = gate.rejectionReason(topic);
         return full.isPresent() ? new Outcome.Busy<>(full.get()) : new Outcome.Done<>(topic);
     }
 
@@ -172,7 +172,7 @@ public final class PublishTopicResolver {
                 .limit(CONSUMER_GROUPS_MAX)
                 .map(group -> new Subscriber(group, false, List.of()))
                 .toList();
-        if (readers.isEmpty() || type != TopicType.NORMAL || !maySpread.getAsBoolean()) {
+        if (readers.isEmpty() || type != TopicType.NORMAL || !mayExtendToBrokerGroup.getAsBoolean()) {
             return new CreateTopic(clock.millis(), name, queueCount, retention, FullLogPolicy.DELETE_OLDEST, type);
         }
         TopicSettings settings = new TopicSettings(
@@ -201,7 +201,7 @@ public final class PublishTopicResolver {
                 TopicCommandOutcome.class,
                 outcome -> listener.accept(outcome.then(result -> {
                     if (result instanceof TopicCommandOutcome.Created created) {
-                        deleted.onCreated(created.topic());
+                        recreatedTopicDetector.onCreated(created.topic());
                         return checkWritable(created.topic());
                     }
                     return result instanceof TopicCommandOutcome.Exists exists

@@ -23,7 +23,7 @@ final class RecreatedTopicDetector {
      * The deletion time by topic name. Access synchronizes on the map, because the applier thread writes it and any
      * thread may read it.
      */
-    private final Map<String, Long> deletedMillis = new LinkedHashMap<>() {
+    private final Map<String, Long> deletionMillisByTopic = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
@@ -36,8 +36,8 @@ final class RecreatedTopicDetector {
         this.clock = clock;
         topics.onChange(change -> {
             if (change instanceof Change.Deleted deleted) {
-                synchronized (deletedMillis) {
-                    deletedMillis.put(deleted.name(), clock.millis());
+                synchronized (deletionMillisByTopic) {
+                    deletionMillisByTopic.put(deleted.name(), clock.millis());
                 }
             }
         });
@@ -46,8 +46,8 @@ final class RecreatedTopicDetector {
     /** Logs a warning if the topic, which a send has just auto-created, was deleted earlier. */
     void onCreated(TopicView topic) {
         Long since;
-        synchronized (deletedMillis) {
-            since = deletedMillis.remove(topic.name());
+        synchronized (deletionMillisByTopic) {
+            since = deletionMillisByTopic.remove(topic.name());
         }
         if (since != null) {
             log.warn(

@@ -40,7 +40,7 @@ final class SendBatcher {
      * The limit on the total bytes of all sends that wait to be batched. Above it, sends are proposed immediately, and
      * the log's own limits reject the excess.
      */
-    static final int GATHERED_BYTES_MAX = 8 << 20;
+    static final int BUFFERED_BYTES_MAX = 8 << 20;
 
     /**
      * The estimated heap overhead of each message that waits to be batched. This overhead counts toward the size limit
@@ -62,7 +62,7 @@ final class SendBatcher {
      * @param batchingKey separates sends that must not share an entry. All messages for immediate delivery have the same
      *     value. Delayed and transactional messages have other values.
      */
-    record LaneKey(String client, int topicId, int queueId, long batchingKey) {}
+    record BatchQueueKey(String client, int topicId, int queueId, long batchingKey) {}
 
     /**
      * The producer identity, which a log entry stores once for all its messages.
@@ -82,7 +82,7 @@ final class SendBatcher {
     record RequestPart(
             List<IncomingMessage> messages, int messageBytes, ObjIntConsumer<Outcome<PublishOutcome>> listener) {
 
-        private int weight() {
+        private int estimatedBytes() {
             return messageBytes + messages.size() * OVERHEAD_BYTES;
         }
     }
@@ -93,7 +93,7 @@ final class SendBatcher {
 
     // This object's lock guards the following fields and their contents.
     /** The per-client, per-queue buffers (lanes) that have waiting sends or a log entry in flight. */
-    private final Map<LaneKey, Lane> lanes = new HashMap<>();
+    private final Map<BatchQueueKey, BatchQueue> lanes = new HashMap<>();
 
     private long bufferedBytes;
 
@@ -107,25 +107,27 @@ final class SendBatcher {
      * Adds the messages to the buffer of their client and queue. They are proposed immediately, unless that buffer has
      * a log entry in flight and can collect more. The caller must not hold a lock.
      */
-    void add(LaneKey key, Producer producer, RequestPart share, long nowMillis) {
-        Lane lane;
+    void add(BatchQueueKey key, Producer producer, RequestPart part, long nowMillis) {
+        BatchQueue lane;
         synchronized (this) {
-            lane = lanes.computeIfAbsent(key, Lane::new);
+            lane = lanes.computeIfAbsent(key, BatchQueue::new);
             PendingEntry last = lane.queuedEntries.peekLast();
-            if (last == null || !last.producer.equals(producer) || last.weight + share.weight() > ENTRY_BYTES) {
+            if (last == null
+                    || !last.producer.equals(producer)
+                    || last.estimatedBytes + part.estimatedBytes() > ENTRY_BYTES) {
                 last = new PendingEntry(producer, nowMillis);
                 lane.queuedEntries.add(last);
             }
-            last.parts.add(share);
-            last.weight += share.weight();
-            bufferedBytes += share.weight();
+            last.parts.add(part);
+            last.estimatedBytes += part.estimatedBytes();
+            bufferedBytes += part.estimatedBytes();
         }
         lane.runner.run();
     }
 
-    private final class Lane {
+    private final class BatchQueue {
 
-        private final LaneKey key;
+        private final BatchQueueKey key;
         private final SerialRunner runner = new SerialRunner(SendBatcher.this, this::nextStep);
         /**
          * The batches of sends that are not proposed yet, one per future log entry. Only the last batch accepts more
@@ -141,7 +143,7 @@ final class SendBatcher {
          */
         private boolean leadershipLost;
 
-        Lane(LaneKey key) {
+        BatchQueue(BatchQueueKey key) {
             this.key = key;
         }
 
@@ -153,13 +155,14 @@ final class SendBatcher {
                 }
                 return Optional.empty();
             }
-            boolean takesMore =
-                    queuedEntries.size() == 1 && first.weight < ENTRY_BYTES && bufferedBytes < GATHERED_BYTES_MAX;
+            boolean takesMore = queuedEntries.size() == 1
+                    && first.estimatedBytes < ENTRY_BYTES
+                    && bufferedBytes < BUFFERED_BYTES_MAX;
             if (inFlight > 0 && takesMore && !leadershipLost) {
                 return Optional.empty();
             }
             queuedEntries.remove();
-            bufferedBytes -= first.weight;
+            bufferedBytes -= first.estimatedBytes;
             long nowMillis = clock.millis();
             leadershipLost |= nowMillis - first.sinceMillis > WAIT_MILLIS_MAX;
             if (leadershipLost) {
@@ -168,7 +171,7 @@ final class SendBatcher {
             }
             inFlight++;
             return Optional.of(() -> proposer.propose(
-                    first.command(key, nowMillis), PublishOutcome.class, outcome -> onOutcome(first, outcome)));
+                    first.toCommand(key, nowMillis), PublishOutcome.class, outcome -> onOutcome(first, outcome)));
         }
 
         private void onOutcome(PendingEntry entry, Outcome<PublishOutcome> outcome) {
@@ -177,7 +180,8 @@ final class SendBatcher {
                 leadershipLost |= !queuedEntries.isEmpty()
                         && (outcome instanceof Outcome.NotLeader || outcome instanceof Outcome.Unknown);
             }
-            gate.throttled(key.topicId, entry.weight, entry::complete).accept(outcome);
+            gate.withThrottling(key.topicId, entry.estimatedBytes, entry::complete)
+                    .accept(outcome);
             runner.run();
         }
     }
@@ -188,25 +192,25 @@ final class SendBatcher {
         private final Producer producer;
         private final long sinceMillis;
         private final List<RequestPart> parts = new ArrayList<>(1);
-        private int weight;
+        private int estimatedBytes;
 
         PendingEntry(Producer producer, long sinceMillis) {
             this.producer = producer;
             this.sinceMillis = sinceMillis;
         }
 
-        Command command(LaneKey key, long nowMillis) {
+        Command toCommand(BatchQueueKey key, long nowMillis) {
             int count = 0;
             int bytes = 0;
-            for (RequestPart share : parts) {
-                count += share.messages.size();
-                bytes += share.messageBytes;
+            for (RequestPart part : parts) {
+                count += part.messages.size();
+                bytes += part.messageBytes;
             }
             PublishBatch.Builder batch = new PublishBatch.Builder(
                     key.topicId, key.queueId, nowMillis, ClientHash.of(producer.name), count, bytes);
             List<PendingReleaseCondition> untils = new ArrayList<>(0);
-            for (RequestPart share : parts) {
-                for (IncomingMessage message : share.messages) {
+            for (RequestPart part : parts) {
+                for (IncomingMessage message : part.messages) {
                     batch.add(message.bytes, message.position, message.length, message.tagHash);
                     message.condition.ifPresent(untils::add);
                 }
@@ -219,13 +223,13 @@ final class SendBatcher {
         /** Notifies each send of the outcome. An exception in one listener does not affect the others. */
         void complete(Outcome<PublishOutcome> outcome) {
             int first = 0;
-            for (RequestPart share : parts) {
+            for (RequestPart part : parts) {
                 try {
-                    share.listener.accept(outcome, first);
+                    part.listener.accept(outcome, first);
                 } catch (RuntimeException e) {
                     log.error("cannot respond to a send producer={}", producer.name, e);
                 }
-                first += share.messages.size();
+                first += part.messages.size();
             }
         }
     }

@@ -19,7 +19,7 @@ public interface TopicAutoCreateGuard {
      * @param listener receives the error text for the client, or empty if creation is allowed; called once, immediately
      *     or on another thread
      */
-    void checkCreation(String topic, Consumer<Optional<String>> listener);
+    void checkTopicCreation(String topic, Consumer<Optional<String>> listener);
 
     /**
      * Returns the consumer groups that read the topic in another broker group before that broker group failed and was

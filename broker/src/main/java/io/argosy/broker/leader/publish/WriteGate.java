@@ -13,23 +13,23 @@ import java.util.function.Consumer;
 public interface WriteGate {
 
     /** Returns the error text for clients if all topics reject messages; otherwise empty. */
-    Optional<String> closed();
+    Optional<String> rejectionReason();
 
     /** Returns the error text for clients if this particular topic rejects messages; otherwise empty. */
-    default Optional<String> closed(TopicView topic) {
+    default Optional<String> rejectionReason(TopicView topic) {
         return Optional.empty();
     }
 
     /** Runs the response to a stored send: at once, or later on another thread if producers must slow down. */
-    default void respond(int topicId, int sizeBytes, Runnable response) {
+    default void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
         response.run();
     }
 
-    /** Wraps the listener of a send's proposal, so that a success passes through {@link #respond}. */
-    default <R> Consumer<Outcome<R>> throttled(int topicId, int sizeBytes, Consumer<Outcome<R>> listener) {
+    /** Wraps the listener of a send's proposal, so that a success passes through {@link #respondWithThrottling}. */
+    default <R> Consumer<Outcome<R>> withThrottling(int topicId, int sizeBytes, Consumer<Outcome<R>> listener) {
         return outcome -> {
             if (outcome.isDone()) {
-                respond(topicId, sizeBytes, () -> listener.accept(outcome));
+                respondWithThrottling(topicId, sizeBytes, () -> listener.accept(outcome));
             } else {
                 listener.accept(outcome);
             }

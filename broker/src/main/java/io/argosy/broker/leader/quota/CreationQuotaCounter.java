@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 final class CreationQuotaCounter {
 
     /** @param countedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount} */
-    private record Reservation(long countedAmount, long requestedAmount, long nanos) {}
+    private record Reservation(long countedAmount, long requestedAmount, long reservedAtNanos) {}
 
     /**
      * The minimum interval between recounts of a user's existing topics or consumer groups. A recount scans all topics
@@ -50,7 +50,7 @@ final class CreationQuotaCounter {
      * @return false if the new resource would exceed the limit
      */
     boolean reserve(String name, long limit, Supplier<Set<String>> listing, long nowNanos) {
-        return reserve(name, 0, 1, limit, () -> unitAmounts(listing.get()), nowNanos);
+        return reserve(name, 0, 1, limit, () -> countEachNameOnce(listing.get()), nowNanos);
     }
 
     /**
@@ -83,7 +83,7 @@ final class CreationQuotaCounter {
     }
 
     /** Recounts now, and returns the amounts by name, including the reserved ones. */
-    synchronized Map<String, Long> amounts(Supplier<Map<String, Long>> listing, long nowNanos) {
+    synchronized Map<String, Long> usageByName(Supplier<Map<String, Long>> listing, long nowNanos) {
         Map<String, Long> amounts = new HashMap<>(recount(listing, nowNanos));
         reservations.forEach((name, reservation) -> amounts.put(name, reservation.requestedAmount));
         return amounts;
@@ -93,17 +93,17 @@ final class CreationQuotaCounter {
         outdated = false;
         Map<String, Long> amounts = listing.get();
         existingCount = amounts.values().stream().mapToLong(Long::longValue).sum();
-        reservations.replaceAll(
-                (each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.requestedAmount, old.nanos));
+        reservations.replaceAll((each, old) ->
+                new Reservation(amounts.getOrDefault(each, 0L), old.requestedAmount, old.reservedAtNanos));
         reservations
                 .values()
                 .removeIf(reservation -> reservation.countedAmount >= reservation.requestedAmount
-                        || nowNanos - reservation.nanos >= RESERVATION_NANOS);
+                        || nowNanos - reservation.reservedAtNanos >= RESERVATION_NANOS);
         lastRecountNanos = OptionalLong.of(nowNanos);
         return amounts;
     }
 
-    static Map<String, Long> unitAmounts(Set<String> names) {
+    static Map<String, Long> countEachNameOnce(Set<String> names) {
         return names.stream().collect(Collectors.toMap(each -> each, each -> 1L));
     }
 }

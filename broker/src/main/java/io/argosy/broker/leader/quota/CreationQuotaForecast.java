@@ -46,10 +46,10 @@ public final class CreationQuotaForecast {
     public Optional<String> addTopic(String name, int queueCount, List<String> readers) {
         boolean isNew = quotas.isNewTopic(name);
         if (isNew && !topics.fits(topics.growth(name, 1))) {
-            return Optional.of(UserQuota.creationProblem(user, Quota.TOPICS, topics.limit, name));
+            return Optional.of(UserQuota.creationQuotaExceededText(user, Quota.TOPICS, topics.limit, name));
         }
         if (!queues.fits(queues.growth(name, queueCount))) {
-            return Optional.of(CreationQuotas.queuesProblem(user, queues.limit, name, queueCount));
+            return Optional.of(CreationQuotas.queueQuotaExceededText(user, queues.limit, name, queueCount));
         }
         Optional<String> problem = addGroups(readers);
         if (problem.isEmpty()) {
@@ -65,7 +65,7 @@ public final class CreationQuotaForecast {
                 .filter(name -> quotas.isNewGroup(name) && groups.growth(name, 1) > 0)
                 .toList();
         if (!groups.fits(added.size())) {
-            return Optional.of(UserQuota.creationProblem(user, Quota.GROUPS, groups.limit, added.get(0)));
+            return Optional.of(UserQuota.creationQuotaExceededText(user, Quota.GROUPS, groups.limit, added.get(0)));
         }
         added.forEach(name -> groups.grow(name, 1));
         return Optional.empty();
@@ -77,38 +77,39 @@ public final class CreationQuotaForecast {
     }
 
     public void deleteGroup(String name) {
-        if (!quotas.hasOwnTopic(name)) {
+        if (!quotas.hasRetryOrDlqTopic(name)) {
             groups.remove(name);
         }
     }
 
     private static final class Usage {
         private final long limit;
-        private final Map<String, Long> amounts;
+        private final Map<String, Long> usageByName;
         private long total;
 
-        Usage(long limit, Map<String, Long> amounts) {
+        Usage(long limit, Map<String, Long> usageByName) {
             this.limit = limit;
-            this.amounts = amounts;
-            this.total = amounts.values().stream().mapToLong(Long::longValue).sum();
+            this.usageByName = usageByName;
+            this.total =
+                    usageByName.values().stream().mapToLong(Long::longValue).sum();
         }
 
-        long growth(String name, long wanted) {
-            return Math.max(0, wanted - amounts.getOrDefault(name, 0L));
+        long growth(String name, long requested) {
+            return Math.max(0, requested - usageByName.getOrDefault(name, 0L));
         }
 
         boolean fits(long growth) {
             return limit == 0 || growth == 0 || total + growth <= limit;
         }
 
-        void grow(String name, long wanted) {
-            total += growth(name, wanted);
-            amounts.merge(name, wanted, Math::max);
+        void grow(String name, long requested) {
+            total += growth(name, requested);
+            usageByName.merge(name, requested, Math::max);
         }
 
         void remove(String name) {
-            total -= amounts.getOrDefault(name, 0L);
-            amounts.remove(name);
+            total -= usageByName.getOrDefault(name, 0L);
+            usageByName.remove(name);
         }
     }
 }

@@ -37,7 +37,7 @@ public record CreationQuotas(
         implements ResourceAuthorizer {
 
     /** The quota on queues of a user that has none set and may not manage the cluster. */
-    private static final long QUEUES_DEFAULT = TopicTable.GROUP_QUEUES_MAX / 4;
+    private static final long QUEUES_DEFAULT = TopicTable.BROKER_GROUP_QUEUES_MAX / 4;
 
     @Override
     public boolean allows(Caller caller, Action action, Resource resource, String name) {
@@ -62,7 +62,7 @@ public record CreationQuotas(
             return Optional.empty();
         }
         Supplier<Set<String>> listing = () -> namesOf(identity.get().user(), counted.resource());
-        boolean fits = own.get().names(quota).reserve(counted.name(), limit, listing, nanoClock.getAsLong());
+        boolean fits = own.get().creationCounter(quota).reserve(counted.name(), limit, listing, nanoClock.getAsLong());
         // Before rejecting, check again whether the resource exists: an earlier request may have just created it and
         // thereby used up the quota.
         return fits || !isNew(counted)
@@ -78,17 +78,19 @@ public record CreationQuotas(
             return Optional.empty();
         }
         String user = identity.get().user();
-        if (quotas.queuesOf(user)
+        if (quotas.queueCounterOf(user)
                 .reserve(topic, current, queueCount, limit, () -> queuesOf(user), nanoClock.getAsLong())) {
             return Optional.empty();
         }
         quotas.countRejection(user, Quota.QUEUES);
-        return Optional.of(new BrokerError(ErrorCode.FORBIDDEN, queuesProblem(user, limit, topic, queueCount)));
+        return Optional.of(
+                new BrokerError(ErrorCode.FORBIDDEN, queueQuotaExceededText(user, limit, topic, queueCount)));
     }
 
-    static String queuesProblem(String user, long limit, String topic, int queueCount) {
+    static String queueQuotaExceededText(String user, long limit, String topic, int queueCount) {
         return "topic " + topic + " cannot have " + queueCount + " queues: user '" + user + "' would exceed its quota "
-                + Quota.QUEUES.text(limit) + ", which also counts deleted topics; use fewer queues, delete unused"
+                + Quota.QUEUES.formatLimit(limit)
+                + ", which also counts deleted topics; use fewer queues, delete unused"
                 + " topics and purge them with 'argosy topic delete --deleted TOPIC', or ask an"
                 + " operator to run 'argosy user alter " + user + " --queues N'";
     }
@@ -96,7 +98,7 @@ public record CreationQuotas(
     /** Returns the limit that is enforced for the user; 0 if there is none. */
     long limit(Supplier<AuthenticationResult> identity, Quota quota) {
         AccessTable table = authorizer.table();
-        if (table.isOff() || table.isLogOnly()) {
+        if (table.isAccessControlOff() || table.isLogOnly()) {
             return 0;
         }
         String user = identity.get().user();
@@ -110,13 +112,14 @@ public record CreationQuotas(
     Map<String, Long> usageByName(AuthenticationResult identity, Quota quota) {
         String user = identity.user();
         if (quota == Quota.QUEUES) {
-            return quotas.queuesOf(user).amounts(() -> queuesOf(user), nanoClock.getAsLong());
+            return quotas.queueCounterOf(user).usageByName(() -> queuesOf(user), nanoClock.getAsLong());
         }
         Resource resource = quota == Quota.TOPICS ? Resource.TOPIC : Resource.GROUP;
         return quotas.of(() -> identity)
-                .map(own -> own.names(quota))
+                .map(own -> own.creationCounter(quota))
                 .orElseGet(CreationQuotaCounter::new)
-                .amounts(() -> CreationQuotaCounter.unitAmounts(namesOf(user, resource)), nanoClock.getAsLong());
+                .usageByName(
+                        () -> CreationQuotaCounter.countEachNameOnce(namesOf(user, resource)), nanoClock.getAsLong());
     }
 
     /** Makes the place of a deleted topic or consumer group available to the next request. Does not block. */
@@ -131,7 +134,7 @@ public record CreationQuotas(
      * users would be purged to make room.
      */
     private Map<String, Long> queuesOf(String user) {
-        return Stream.concat(topics.all().stream(), topics.deleted())
+        return Stream.concat(topics.all().stream(), topics.softDeletedTopics())
                 .filter(topic -> mayCreate(user, quotaResource(Resource.TOPIC, topic.name())))
                 .collect(Collectors.groupingBy(
                         topic -> topic.isDeleted() ? "" : topic.name(), Collectors.summingLong(TopicView::queueCount)));
@@ -160,17 +163,18 @@ public record CreationQuotas(
     }
 
     boolean isNewTopic(String name) {
-        return topics.topic(name).isEmpty() && ResourceNames.topicProblem(name).isEmpty();
+        return topics.topic(name).isEmpty()
+                && ResourceNames.topicNameError(name).isEmpty();
     }
 
     boolean isNewGroup(String name) {
         return !groups.exists(name)
-                && !ResourceNames.isToolGroup(name)
-                && !hasOwnTopic(name)
-                && ResourceNames.groupProblem(name).isEmpty();
+                && !ResourceNames.isToolConsumerGroup(name)
+                && !hasRetryOrDlqTopic(name)
+                && ResourceNames.groupNameError(name).isEmpty();
     }
 
-    boolean hasOwnTopic(String group) {
+    boolean hasRetryOrDlqTopic(String group) {
         return topics.topic(ResourceNames.RETRY_PREFIX + group).isPresent()
                 || topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group).isPresent();
     }

@@ -9,5 +9,5 @@ public interface QuotaMeter {
     Counts of(String user, Quota quota);
 
     /** The actions that increment the counters of throttled and rejected requests. */
-    record Counts(Runnable throttled, Runnable rejected) {}
+    record Counts(Runnable onThrottled, Runnable onRejected) {}
 }

@@ -7,11 +7,11 @@ public enum TrafficDirection {
     IN(Quota.BYTES_IN, Quota.MESSAGES_IN),
     OUT(Quota.BYTES_OUT, Quota.MESSAGES_OUT);
 
-    final Quota bytes;
-    final Quota messages;
+    final Quota byteQuota;
+    final Quota messageQuota;
 
-    TrafficDirection(Quota bytes, Quota messages) {
-        this.bytes = bytes;
-        this.messages = messages;
+    TrafficDirection(Quota byteQuota, Quota messageQuota) {
+        this.byteQuota = byteQuota;
+        this.messageQuota = messageQuota;
     }
 }

@@ -30,7 +30,7 @@ public final class UserQuota {
     private final CreationQuotaCounter groups = new CreationQuotaCounter();
 
     /** An exhausted quota and the time until it allows traffic again. */
-    public record Exhaustion(Quota quota, long nanos) {}
+    public record Exhaustion(Quota quota, long waitNanos) {}
 
     /** @param limits the limit of each quota that is set for the user */
     UserQuota(String user, Map<Quota, Long> limits, QuotaMeter meter, long nowNanos) {
@@ -57,7 +57,7 @@ public final class UserQuota {
      * Returns the counter of the user's topics for {@link Quota#TOPICS}, or of the user's consumer groups for
      * {@link Quota#GROUPS}.
      */
-    CreationQuotaCounter names(Quota quota) {
+    CreationQuotaCounter creationCounter(Quota quota) {
         return quota == Quota.TOPICS ? topics : groups;
     }
 
@@ -66,28 +66,28 @@ public final class UserQuota {
      * {@link #reject}, it is not retriable.
      */
     BrokerError rejectCreation(Quota quota, String name) {
-        count(quota).rejected().run();
-        return new BrokerError(ErrorCode.FORBIDDEN, creationProblem(user, quota, limit(quota), name));
+        countersOf(quota).onRejected().run();
+        return new BrokerError(ErrorCode.FORBIDDEN, creationQuotaExceededText(user, quota, limit(quota), name));
     }
 
-    static String creationProblem(String user, Quota quota, long limit, String name) {
+    static String creationQuotaExceededText(String user, Quota quota, long limit, String name) {
         return (quota == Quota.TOPICS ? "topic " : "consumer group ") + name + " cannot be created: user '" + user
-                + "' has reached its quota " + quota.text(limit)
+                + "' has reached its quota " + quota.formatLimit(limit)
                 + "; delete unused ones, or ask an operator to run 'argosy user alter " + user + " --"
                 + quota.label() + " N'";
     }
 
     /** Returns the exhausted rate quota with the longest wait; empty if messages may pass now. */
     public Optional<Exhaustion> exhaustedQuota(TrafficDirection direction, long nowNanos) {
-        long bytes = waitNanos(direction.bytes, nowNanos);
-        long messages = waitNanos(direction.messages, nowNanos);
+        long bytes = waitNanos(direction.byteQuota, nowNanos);
+        long messages = waitNanos(direction.messageQuota, nowNanos);
         if (bytes == 0 && messages == 0) {
             return Optional.empty();
         }
         return Optional.of(
                 bytes > messages
-                        ? new Exhaustion(direction.bytes, bytes)
-                        : new Exhaustion(direction.messages, messages));
+                        ? new Exhaustion(direction.byteQuota, bytes)
+                        : new Exhaustion(direction.messageQuota, messages));
     }
 
     /**
@@ -107,8 +107,8 @@ public final class UserQuota {
 
     /** Charges traffic to the rate quotas, which may delay later requests. */
     public void charge(TrafficDirection direction, long messages, long bytes, long nowNanos) {
-        charge(direction.messages, messages, nowNanos);
-        charge(direction.bytes, bytes, nowNanos);
+        charge(direction.messageQuota, messages, nowNanos);
+        charge(direction.byteQuota, bytes, nowNanos);
     }
 
     private void charge(Quota quota, long amount, long nowNanos) {
@@ -146,11 +146,11 @@ public final class UserQuota {
 
     /**
      * Returns whether a throttled request may wait in memory instead of being rejected. If so, its size counts toward
-     * {@code max} until {@link #onWaitEnded} is called. A request may always wait if no other request does.
+     * {@code max} until {@link #releaseThrottledBytes} is called. A request may always wait if no other request does.
      *
      * @param max the limit on the total size of the user's waiting requests
      */
-    public boolean mayWait(long bytes, long max) {
+    public boolean tryReserveThrottledBytes(long bytes, long max) {
         long before = throttledBytes.getAndAdd(bytes);
         if (before > 0 && before + bytes > max) {
             throttledBytes.addAndGet(-bytes);
@@ -159,25 +159,25 @@ public final class UserQuota {
         return true;
     }
 
-    public void onWaitEnded(long bytes) {
+    public void releaseThrottledBytes(long bytes) {
         throttledBytes.addAndGet(-bytes);
     }
 
     public void countThrottled(Quota quota) {
-        count(quota).throttled().run();
+        countersOf(quota).onThrottled().run();
     }
 
     /** Counts a request that the quota has rejected, and returns its error. */
     public BrokerError reject(Quota quota) {
-        count(quota).rejected().run();
+        countersOf(quota).onRejected().run();
         return new BrokerError(
                 ErrorCode.TOO_MANY_REQUESTS,
-                "user '" + user + "' " + Quota.EXCEEDED_TEXT + " " + quota.text(limits.getOrDefault(quota, 0L))
+                "user '" + user + "' " + Quota.EXCEEDED_TEXT + " " + quota.formatLimit(limits.getOrDefault(quota, 0L))
                         + "; try later, or an operator raises it with 'argosy user alter " + user + " --"
                         + quota.label() + " N'");
     }
 
-    private Counts count(Quota quota) {
+    private Counts countersOf(Quota quota) {
         Counts known = counts.get(quota);
         if (known == null) {
             throw new IllegalArgumentException("user " + user + " has no quota " + quota.label());

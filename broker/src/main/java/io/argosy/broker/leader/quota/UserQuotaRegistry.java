@@ -44,7 +44,7 @@ public final class UserQuotaRegistry {
     private volatile Map<String, UserQuota> users = Map.of();
 
     /** By user. They are not part of a {@link UserQuota}, because users without quotas have a default limit on queues. */
-    private final Map<String, CreationQuotaCounter> queues = new ConcurrentHashMap<>();
+    private final Map<String, CreationQuotaCounter> queueCountersByUser = new ConcurrentHashMap<>();
 
     public UserQuotaRegistry(QuotaMeter meter, LongSupplier nanoClock) {
         this.meter = meter;
@@ -79,7 +79,8 @@ public final class UserQuotaRegistry {
             }
         }
         quotasByUser = Map.copyOf(after);
-        queues.keySet()
+        queueCountersByUser
+                .keySet()
                 .retainAll(settings.getUsersList().stream().map(User::getName).collect(Collectors.toSet()));
         users = settings.getAccess() == AccessMode.ACCESS_MODE_ON ? quotasByUser : Map.of();
     }
@@ -108,18 +109,18 @@ public final class UserQuotaRegistry {
                 : Optional.ofNullable(now.get(identity.get().user()));
     }
 
-    CreationQuotaCounter queuesOf(String user) {
-        return queues.computeIfAbsent(user, any -> new CreationQuotaCounter());
+    CreationQuotaCounter queueCounterOf(String user) {
+        return queueCountersByUser.computeIfAbsent(user, any -> new CreationQuotaCounter());
     }
 
     /** Returns the counters of all users for the quota on topics, consumer groups or queues. */
     Stream<CreationQuotaCounter> counters(Quota quota) {
         return quota == Quota.QUEUES
-                ? queues.values().stream()
-                : users.values().stream().map(own -> own.names(quota));
+                ? queueCountersByUser.values().stream()
+                : users.values().stream().map(own -> own.creationCounter(quota));
     }
 
     void countRejection(String user, Quota quota) {
-        meter.of(user, quota).rejected().run();
+        meter.of(user, quota).onRejected().run();
     }
 }

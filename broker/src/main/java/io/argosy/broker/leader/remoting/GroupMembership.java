@@ -34,8 +34,8 @@ final class GroupMembership {
     private final List<RemotingGroupMember> members;
     private final List<QueueSharingMembers> memberSets;
     private final Set<String> topics = new HashSet<>();
-    private final Map<String, String> idOfClient = new HashMap<>();
-    private final Map<String, QueueSharingMembers> setOfId = new HashMap<>();
+    private final Map<String, String> memberIdsByClient = new HashMap<>();
+    private final Map<String, QueueSharingMembers> memberSetsById = new HashMap<>();
 
     GroupMembership(Collection<RemotingGroupMember> connections) {
         members = connections.stream()
@@ -45,7 +45,7 @@ final class GroupMembership {
         for (RemotingGroupMember member : members) {
             topics.addAll(member.subscription().filters().keySet());
             if (!member.isPlaceholder()) {
-                idOfClient.put(member.client(), member.id());
+                memberIdsByClient.put(member.client(), member.id());
             }
             if (!member.mode().getBroadcasting()) {
                 subscribers
@@ -57,7 +57,7 @@ final class GroupMembership {
                 .map(entry -> new QueueSharingMembers(
                         entry.getValue().stream().distinct().toList(), List.of(entry.getKey())))
                 .toList());
-        memberSets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
+        memberSets.forEach(set -> set.ids().forEach(id -> memberSetsById.put(id, set)));
     }
 
     /**
@@ -104,7 +104,7 @@ final class GroupMembership {
         return memberSets;
     }
 
-    boolean hasMultipleSets() {
+    boolean hasMultipleMemberSets() {
         return memberSets.size() > 1;
     }
 
@@ -116,12 +116,12 @@ final class GroupMembership {
         return topics.contains(topic);
     }
 
-    Optional<String> idOf(String client) {
-        return Optional.ofNullable(idOfClient.get(client));
+    Optional<String> memberIdOf(String client) {
+        return Optional.ofNullable(memberIdsByClient.get(client));
     }
 
     Optional<QueueSharingMembers> memberSetOf(String id) {
-        return Optional.ofNullable(setOfId.get(id));
+        return Optional.ofNullable(memberSetsById.get(id));
     }
 
     /**

@@ -43,8 +43,8 @@ final class GroupMisconfigDetector {
         List<RemotingGroupMember> firsts =
                 bySet.values().stream().map(set -> set.get(0)).toList();
         for (int i = 1; i < firsts.size(); i++) {
-            String detail = text(firsts.get(0).subscription());
-            String otherDetail = text(firsts.get(i).subscription());
+            String detail = formatFilter(firsts.get(0).subscription());
+            String otherDetail = formatFilter(firsts.get(i).subscription());
             conflicts.add(
                     newConflict(Kind.DISJOINT_SUBSCRIPTIONS, "", firsts.get(0), detail, firsts.get(i), otherDetail));
         }
@@ -92,7 +92,10 @@ final class GroupMisconfigDetector {
             if (theirs == null) {
                 byTopic.putIfAbsent(topic, newConflict(Kind.DIFFERENT_TOPICS, topic, one, "", other, ""));
             } else if (!theirs.equals(filter)) {
-                byTopic.put(topic, newConflict(Kind.DIFFERENT_FILTERS, topic, other, text(theirs), one, text(filter)));
+                byTopic.put(
+                        topic,
+                        newConflict(
+                                Kind.DIFFERENT_FILTERS, topic, other, formatFilter(theirs), one, formatFilter(filter)));
             }
         });
     }
@@ -114,15 +117,15 @@ final class GroupMisconfigDetector {
                 .build();
     }
 
-    private static String text(FilterSummary filter) {
+    private static String formatFilter(FilterSummary filter) {
         return (filter.getSql() ? "SQL " : "tags ") + filter.getText();
     }
 
-    private static String text(MemberSubscription subscription) {
+    private static String formatFilter(MemberSubscription subscription) {
         return subscription.filters().entrySet().stream()
                         .sorted(Map.Entry.comparingByKey())
                         .limit(TOPICS_SHOWN_MAX)
-                        .map(topic -> topic.getKey() + " (" + text(topic.getValue()) + ")")
+                        .map(topic -> topic.getKey() + " (" + formatFilter(topic.getValue()) + ")")
                         .collect(Collectors.joining(", "))
                 + (subscription.filters().size() > TOPICS_SHOWN_MAX ? ", ..." : "");
     }

@@ -31,7 +31,7 @@ final class MemberFilterCombiner {
     private final Map<FilterSummary, MessageFilter> parsedFilters = new ConcurrentHashMap<>();
 
     /** Forgets the filters that no member has any more. */
-    void retain(GroupMembership membership) {
+    void retainFiltersOf(GroupMembership membership) {
         if (!parsedFilters.isEmpty()) {
             Set<FilterSummary> current = membership.members().stream()
                     .flatMap(member -> member.subscription().filters().values().stream())
@@ -47,7 +47,7 @@ final class MemberFilterCombiner {
      * @param client the caller's user and client ID
      */
     MessageFilter filterOfPull(GroupMembership membership, String client, String topic, MessageFilter own) {
-        String id = membership.idOf(client).orElse("");
+        String id = membership.memberIdOf(client).orElse("");
         boolean differ = membership
                 .memberSetOf(id)
                 .filter(set -> set.subscriptions().size() > 1)
@@ -56,7 +56,8 @@ final class MemberFilterCombiner {
             return own;
         }
         FilterSummary summary = FilterSummarizer.of(new RawFilterExpression(own.isSqlFilter(), own.expression()));
-        if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
+        if (pushConsumerFilters(membership, topic, member -> member.id().equals(id))
+                .noneMatch(summary::equals)) {
             // No push consumer has subscribed with this filter, so it must come from a pull consumer. Those choose a
             // filter per request, so use it unchanged.
             return own;
@@ -67,7 +68,7 @@ final class MemberFilterCombiner {
         }
         // An SQL92 filter is assumed to overlap every other filter. The caller therefore splits the queues with all
         // other subscribers of the topic in its consumer group.
-        List<MessageFilter> others = pushFilters(
+        List<MessageFilter> others = pushConsumerFilters(
                         membership, topic, member -> !member.id().equals(id))
                 .filter(other -> !other.equals(summary))
                 .distinct()
@@ -77,7 +78,7 @@ final class MemberFilterCombiner {
         return own.or(others);
     }
 
-    private static Stream<FilterSummary> pushFilters(
+    private static Stream<FilterSummary> pushConsumerFilters(
             GroupMembership membership, String topic, Predicate<RemotingGroupMember> selected) {
         return membership.members().stream()
                 .filter(selected)

@@ -74,7 +74,7 @@ public final class QueueLockTable implements QueueLockApi {
     private final MonotonicScheduler timers;
     private final RemotingGroupRegistry groups;
     private final Map<Key, List<Owner>> owners = new HashMap<>();
-    private final ByteBudget slots = new ByteBudget(LOCKS_MAX, 0);
+    private final ByteBudget lockSlotBudget = new ByteBudget(LOCKS_MAX, 0);
     private long term;
     private long lastSweepNanos;
 
@@ -92,14 +92,14 @@ public final class QueueLockTable implements QueueLockApi {
 
     @Override
     public void lock(CallContext context, LockRequest request, Completion<List<Integer>> completion) {
-        String group = topicAccess.group(context, request.group());
+        String group = topicAccess.authorizeGroup(context, request.group());
         Set<Integer> there = new HashSet<>();
         for (int i = 0; i < request.queues().size(); i++) {
             if (queueExists(context, group, request.queues().get(i))) {
                 there.add(i);
             }
         }
-        ByteBudget share = slots.forUser(context.identity().user());
+        ByteBudget share = lockSlotBudget.forUser(context.identity().user());
         MonotonicScheduler.Handle unused =
                 timers.schedule(0, () -> handleRequest(share, group, request, there, completion));
     }
@@ -110,7 +110,7 @@ public final class QueueLockTable implements QueueLockApi {
      */
     private boolean queueExists(CallContext context, String group, QueueName queue) {
         String name = queue.topic();
-        Optional<TopicView> topic = topicAccess.find(context, TopicAccessChecker.Use.SETTLE, name);
+        Optional<TopicView> topic = topicAccess.findAuthorizedTopic(context, TopicAccessChecker.Use.ACKNOWLEDGE, name);
         // Consumers lock the queue of their retry topic before that topic exists.
         return topic.map(found -> found.hasQueue(queue.queueId()))
                 .orElse(name.equals(ResourceNames.RETRY_PREFIX + group) && queue.queueId() == 0);
@@ -136,11 +136,11 @@ public final class QueueLockTable implements QueueLockApi {
         Predicate<Owner> expired = owner -> owner.untilNanos - nowNanos <= 0;
         if (view.term() != term) {
             term = view.term();
-            releaseEverywhere(owner -> true);
+            releaseInAllQueues(owner -> true);
         }
         if (nowNanos - lastSweepNanos > SWEEP_NANOS) {
             lastSweepNanos = nowNanos;
-            releaseEverywhere(expired);
+            releaseInAllQueues(expired);
         }
         Owner caller = new Owner(
                 request.member(),
@@ -175,7 +175,7 @@ public final class QueueLockTable implements QueueLockApi {
         completion.complete(locked);
     }
 
-    private void releaseEverywhere(Predicate<Owner> chosen) {
+    private void releaseInAllQueues(Predicate<Owner> chosen) {
         owners.values().forEach(holders -> release(holders, chosen));
         owners.values().removeIf(List::isEmpty);
     }

@@ -43,18 +43,18 @@ public record RemotingDeadLetterWriter(
 
     @Override
     public void copyToDlq(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
-        String group = topicAccess.group(context, request.group());
+        String group = topicAccess.authorizeGroup(context, request.group());
         String name = ResourceNames.DEAD_LETTER_PREFIX + group;
-        gate.closed().ifPresent(reason -> {
+        gate.rejectionReason().ifPresent(reason -> {
             throw BrokerError.retryLater(reason);
         });
         EditableMessage deadLetter;
         try {
-            deadLetter = deadLetter(request, group, name);
+            deadLetter = buildDeadLetter(request, group, name);
         } catch (IOException e) {
             throw new BrokerError(ErrorCode.MESSAGE_CORRUPTED, "the message cannot be read: " + e.getMessage());
         }
-        ClientHash sender = ClientHash.of(context.client() + '#' + request.senderId());
+        ClientHash sender = ClientHash.of(context.uniqueClientKey() + '#' + request.senderId());
         Optional<TopicView> deadLetters = topics.topic(name);
         if (deadLetters.isPresent()) {
             store(deadLetters.get(), deadLetter, sender, completion);
@@ -76,12 +76,12 @@ public record RemotingDeadLetterWriter(
         });
     }
 
-    private static EditableMessage deadLetter(CopyRequest request, String group, String name) throws IOException {
+    private static EditableMessage buildDeadLetter(CopyRequest request, String group, String name) throws IOException {
         EditableMessage deadLetter = EditableMessage.parse(request.message());
         String source = request.source().topic();
         boolean wasRetried = source.equals(ResourceNames.RETRY_PREFIX + group);
         String named = request.claimedOriginTopic();
-        String topic = wasRetried && ResourceNames.topicProblem(named).isEmpty() ? named : source;
+        String topic = wasRetried && ResourceNames.topicNameError(named).isEmpty() ? named : source;
         deadLetter
                 .putProperty(DeadLetterProperties.REASON, request.reason())
                 .putProperty(DeadLetterProperties.ATTEMPTS, Integer.toString(request.attempts()))
@@ -96,14 +96,14 @@ public record RemotingDeadLetterWriter(
         } else {
             deadLetter.removeProperty(DeadLetterProperties.RETRY_TOPIC);
         }
-        deadLetter.clearDelivery();
+        deadLetter.clearDeliveryAttributes();
         deadLetter.markDeadLettered(name, topic);
         return deadLetter;
     }
 
     private void store(
             TopicView deadLetters, EditableMessage deadLetter, ClientHash sender, Completion<EmptyResult> completion) {
-        Optional<String> full = gate.closed(deadLetters);
+        Optional<String> full = gate.rejectionReason(deadLetters);
         if (full.isPresent()) {
             completion.reject(BrokerError.retryLater(full.get()));
             return;

@@ -111,10 +111,11 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      */
     public void watch(
             CallContext context, WatchRequest request, Completion<WatchResult> completion, Runnable onAdmitted) {
-        String group = topicAccess.group(context, request.group());
+        String group = topicAccess.authorizeGroup(context, request.group());
         // Check the permission for each topic, because joining affects other clients. Once a remoting consumer has
         // joined, members of the consumer group that use other protocols may no longer read its topics.
-        request.topics().forEach(topic -> topicAccess.find(context, TopicAccessChecker.Use.SETTLE, topic));
+        request.topics()
+                .forEach(topic -> topicAccess.findAuthorizedTopic(context, TopicAccessChecker.Use.ACKNOWLEDGE, topic));
         execute(() -> handleWatch(context, group, request, completion, onAdmitted));
     }
 
@@ -162,8 +163,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
         Group group = groups.computeIfAbsent(name, Group::new);
         if (request.member().isEmpty()
-                && group.membership.hasMultipleSets()
-                && group.membership.idOf(context.client()).isEmpty()) {
+                && group.membership.hasMultipleMemberSets()
+                && group.membership.memberIdOf(context.uniqueClientKey()).isEmpty()) {
             // It is not known yet with which members the caller shares queues. Return an error, after which the client
             // keeps its queues; a wrong member list would make it drop them.
             completion.reject(new BrokerError(
@@ -173,7 +174,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         if (!request.member().isEmpty()) {
             onAdmitted.run();
         }
-        RemotingGroupMember caller = RemotingGroupMember.of(context.client(), request);
+        RemotingGroupMember caller = RemotingGroupMember.of(context.uniqueClientKey(), request);
         if (timers.nanoTime() - graceEndNanos < 0) {
             request.knownMembers().forEach(id -> group.addPlaceholder(user, caller.placeholder(id)));
         }
@@ -298,13 +299,15 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                 if (before == null || !before.details.equals(caller)) {
                     onMembersChanged();
                 }
-            } else if (!request.changedConnection().isEmpty()) {
+            } else if (!request.resubscribedConnectionId().isEmpty()) {
                 watches.stream()
-                        .filter(call -> call.connection.equals(request.changedConnection()))
+                        .filter(call -> call.connection.equals(request.resubscribedConnectionId()))
                         .toList()
                         .forEach(this::completeWatch);
             }
-            String id = caller.id().isEmpty() ? membership.idOf(caller.client()).orElse("") : caller.id();
+            String id = caller.id().isEmpty()
+                    ? membership.memberIdOf(caller.client()).orElse("")
+                    : caller.id();
             PendingWatch call =
                     new PendingWatch(connection, id, request.knownMembers(), completion, watchSlots.forUser(user));
             if (waitNanos == 0

@@ -79,7 +79,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
         Optional<QueueSharingMembers> memberSetOf(CallContext caller) {
             GroupMembership now = membership;
-            return now.idOf(caller.client()).flatMap(now::memberSetOf);
+            return now.memberIdOf(caller.uniqueClientKey()).flatMap(now::memberSetOf);
         }
     }
 
@@ -94,7 +94,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     void setMembership(String name, GroupMembership membership) {
         Group group = groups.computeIfAbsent(name, first -> new Group());
         group.membership = membership;
-        group.peerFilters.retain(membership);
+        group.peerFilters.retainFiltersOf(membership);
         group.expiryTimer.cancel();
         if (!membership.members().isEmpty()) {
             return;
@@ -169,7 +169,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     /** Discards the cached offset commits for a queue, because an operator has reset the consumer group's offset. */
-    public void reset(GroupQueueKey queue, long offset) {
+    public void onOffsetReset(GroupQueueKey queue, long offset) {
         group(queue.group()).ifPresent(group -> {
             group.commits.remove(queue);
             group.pulledOffsets.remove(queue);
@@ -210,7 +210,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     private long lowestCommit(Group group, CallContext caller, GroupQueueKey queue, long offset) {
-        if (!group.membership.hasMultipleSets() && !group.commits.containsKey(queue)) {
+        if (!group.membership.hasMultipleMemberSets() && !group.commits.containsKey(queue)) {
             return offset;
         }
         long nowNanos = timers.nanoTime();
@@ -220,7 +220,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                     .filter(commit -> own.isEmpty() || !commit.memberSet.overlaps(own.get().memberSet))
                     .limit(GroupMembership.SUBSCRIPTIONS_MAX)
                     .toList();
-            return others.isEmpty() && !group.membership.hasMultipleSets()
+            return others.isEmpty() && !group.membership.hasMultipleMemberSets()
                     ? null
                     : Stream.concat(own.stream(), others.stream()).toList();
         });
@@ -250,7 +250,9 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     @Override
     public MessageFilter filterOfPull(CallContext caller, String name, String topic, MessageFilter own) {
         Group group = groups.get(name);
-        return group == null ? own : group.peerFilters.filterOfPull(group.membership, caller.client(), topic, own);
+        return group == null
+                ? own
+                : group.peerFilters.filterOfPull(group.membership, caller.uniqueClientKey(), topic, own);
     }
 
     /**
@@ -259,10 +261,11 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
      * filter it.
      */
     @Override
-    public boolean isRetryOfOthers(CallContext caller, String name, StoredMessage stored) {
+    public boolean isRetryForOtherMembers(CallContext caller, String name, StoredMessage stored) {
         GroupMembership membership = membership(name);
-        Optional<QueueSharingMembers> own = membership.idOf(caller.client()).flatMap(membership::memberSetOf);
-        if (!membership.hasMultipleSets() || own.isEmpty()) {
+        Optional<QueueSharingMembers> own =
+                membership.memberIdOf(caller.uniqueClientKey()).flatMap(membership::memberSetOf);
+        if (!membership.hasMultipleMemberSets() || own.isEmpty()) {
             return false;
         }
         try {

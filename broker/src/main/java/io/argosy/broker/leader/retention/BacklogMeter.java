@@ -26,10 +26,10 @@ final class BacklogMeter {
      * By queue ID, the first message that was still in the log, for queues with saved unread messages. If there was
      * none, the position has the queue's end offset and log index 0.
      */
-    private final Map<Integer, MessagePosition> firstInLog = new HashMap<>();
+    private final Map<Integer, MessagePosition> firstLogPositionsByQueue = new HashMap<>();
 
     /** The queues below this ID are known to have no retained message from before feature level 16. */
-    private int sizedQueues;
+    private int queuesWithKnownSizes;
 
     BacklogMeter(QueueIndex queues, int topicId) {
         this.queues = queues;
@@ -74,7 +74,7 @@ final class BacklogMeter {
                 storedBytes,
                 unreadBytes,
                 unreadLogBytes,
-                !sizesOn || hasUnsizedMessages(topic),
+                !sizesOn || hasMessagesOfUnknownSize(topic),
                 offsets,
                 slowestGroup,
                 oldestLogIndex);
@@ -95,31 +95,31 @@ final class BacklogMeter {
 
     /** Returns the first retained message after the trim index; null if there is none. */
     private @Nullable MessagePosition findFirstInLog(int queueId, long trimIndex) {
-        MessagePosition known = firstInLog.get(queueId);
+        MessagePosition known = firstLogPositionsByQueue.get(queueId);
         if (known != null && known.logIndex() > trimIndex) {
             return known;
         }
         if (known != null && known.offset() == queues.maxOffset(topicId, queueId)) {
             return null;
         }
-        long offset = queues.offsetFrom(topicId, queueId, trimIndex + 1);
+        long offset = queues.firstOffsetFromLogIndex(topicId, queueId, trimIndex + 1);
         MessagePosition found = positionFrom(queueId, offset);
-        firstInLog.put(queueId, found == null ? new MessagePosition(offset, 0, 0, 0, 0, false) : found);
+        firstLogPositionsByQueue.put(queueId, found == null ? new MessagePosition(offset, 0, 0, 0, 0, false) : found);
         return found;
     }
 
     private @Nullable MessagePosition positionFrom(int queueId, long offset) {
-        return queues.positionFrom(topicId, queueId, offset).orElse(null);
+        return queues.firstMessageAtOrAfter(topicId, queueId, offset).orElse(null);
     }
 
     /** Messages without a size are the oldest of their queue, and a queue that has none never gets one again. */
-    private boolean hasUnsizedMessages(TopicView topic) {
-        while (sizedQueues < topic.queueCount()
-                && queues.positionFrom(topicId, sizedQueues, 0)
+    private boolean hasMessagesOfUnknownSize(TopicView topic) {
+        while (queuesWithKnownSizes < topic.queueCount()
+                && queues.firstMessageAtOrAfter(topicId, queuesWithKnownSizes, 0)
                         .map(MessagePosition::hasSize)
                         .orElse(true)) {
-            sizedQueues++;
+            queuesWithKnownSizes++;
         }
-        return sizedQueues < topic.queueCount();
+        return queuesWithKnownSizes < topic.queueCount();
     }
 }

@@ -20,7 +20,7 @@ public final class DeletedResourcePurger {
 
     private static final Logger log = LoggerFactory.getLogger(DeletedResourcePurger.class);
 
-    private static final long CHECK_MILLIS = 10_000;
+    private static final long CHECK_INTERVAL_MILLIS = 10_000;
 
     /**
      * The maximum number of soft-deleted topics that one periodic check purges. The same limit applies separately to
@@ -55,7 +55,7 @@ public final class DeletedResourcePurger {
      */
     public void purgeExpired() {
         long now = clock.millis();
-        if (Math.abs(now - lastCheckMillis) < CHECK_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
+        if (Math.abs(now - lastCheckMillis) < CHECK_INTERVAL_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
             return;
         }
         lastCheckMillis = now;
@@ -63,16 +63,18 @@ public final class DeletedResourcePurger {
             return;
         }
         state.topics()
-                .deleted()
-                .takeWhile(topic -> topic.deletedUntilMillis() <= now)
+                .softDeletedTopics()
+                .takeWhile(topic -> topic.restorableUntilMillis() <= now)
                 .limit(PURGES_MAX)
                 .forEach(topic ->
-                        purge("topic", topic.name(), purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
-        state.progress().deleted().stream()
-                .filter(group -> group.untilMillis() <= now)
+                        purge("topic", topic.name(), purgeTopic(now, topic.topicId(), topic.restorableUntilMillis())));
+        state.consumerGroups().deleted().stream()
+                .filter(group -> group.restorableUntilMillis() <= now)
                 .limit(PURGES_MAX)
-                .forEach(group ->
-                        purge("consumer group", group.name(), purgeGroup(now, group.groupId(), group.untilMillis())));
+                .forEach(group -> purge(
+                        "consumer group",
+                        group.name(),
+                        purgeGroup(now, group.groupId(), group.restorableUntilMillis())));
     }
 
     /**

@@ -35,7 +35,7 @@ public interface LogCapacity {
     }
 
     /** Describes for operators what limits the log, and how to raise the limit. */
-    default String limit() {
+    default String describeLimit() {
         return "disk full: free space on the disk of this replica's data directory, or enlarge that disk";
     }
 
@@ -57,7 +57,7 @@ public interface LogCapacity {
             }
 
             @Override
-            public String limit() {
+            public String describeLimit() {
                 return "log full: it is limited to " + logBytesMax + " bytes; raise raft.maxBytes";
             }
         };
@@ -67,7 +67,7 @@ public interface LogCapacity {
      * Returns a capacity that equals the log's current size plus 90% of the free disk space. This also works if several
      * replicas share a disk, because the capacity of each log shrinks as the other logs grow.
      */
-    static LogCapacity freeSpace(Disk disk, Path directory) {
+    static LogCapacity fromFreeDiskSpace(Disk disk, Path directory) {
         return (logBytes, spareBytes) -> {
             try {
                 return logBytes + (long) (FREE_DISK_RATIO * (disk.usableBytes(directory) + spareBytes));

@@ -52,23 +52,23 @@ public final class LogRetention {
      */
     private static final double TRIM_MARGIN = 0.05;
 
-    private static final double MARGIN_HARD = 0.25;
+    private static final double HARD_TRIM_MARGIN = 0.25;
 
     /**
      * The largest fraction of the log that one trim deletes. This limits the loss of messages when another program
      * fills the disk only temporarily.
      */
-    private static final double ONE_TRIM_MAX = 0.5;
+    private static final double RATIO_PER_TRIM_MAX = 0.5;
 
     /**
      * Before old log entries are deleted, the messages that must survive are copied to the state
      * store. This limits the bytes copied per deletion, as a fraction of the maximum log size. The copies are
      * replicated through the log, so the log grows before it shrinks.
      */
-    private static final double COPY_SHARE_MAX = 0.04;
+    private static final double COPY_BUDGET_RATIO_MAX = 0.04;
 
     /** The same limit while a trim waits for the backup and the log is near the hard threshold or above it. */
-    private static final double COPY_SHARE_MIN = 0.01;
+    private static final double COPY_BUDGET_RATIO_MIN = 0.01;
 
     private static final long COPY_BYTES_MAX = 256L << 20;
 
@@ -76,9 +76,9 @@ public final class LogRetention {
     private static final double RECHECK_GROWTH_RATIO = 0.01;
 
     /** The interval at which saved messages that were read or have expired are released, while no trim is due. */
-    private static final long RELEASE_INTERVAL_MILLIS = 5000;
+    private static final long SAVED_MESSAGE_RELEASE_MILLIS = 5000;
 
-    private static final int PROBE_BYTES = 64 << 10;
+    private static final int TIMESTAMP_READ_BYTES = 64 << 10;
 
     private final RaftNode raft;
     private final MessageLog messageLog;
@@ -109,18 +109,18 @@ public final class LogRetention {
     private volatile long capacityBytes;
 
     // The bytes applied since a retention check was last triggered. Used only on the applier thread.
-    private long uncheckedBytes;
+    private long bytesSinceLastCheck;
     private long seenTrimIndex;
 
     private boolean shortOfSpace;
     private boolean deletingSegments;
-    private long droppedUpTo;
+    private long segmentsDeletedUpToIndex;
     private long nextAgeCheckMillis;
-    private long releasedAtMillis;
+    private long lastSavedMessageReleaseMillis;
 
     // The last term in which a check found this replica leading, and the end of its log at the first such check.
     private long leadingTerm = -1;
-    private long inheritedIndex;
+    private long lastIndexAtTermStart;
 
     /**
      * Creates the retention logic of one replica.
@@ -149,7 +149,7 @@ public final class LogRetention {
         this.backup = state.backup();
         this.reserves = reserves;
         this.gate = new LogSpaceGate(raft, config, copier::problem);
-        this.lossFinder = new UnackedTrimLossFinder(state.progress(), queues);
+        this.lossFinder = new UnackedTrimLossFinder(state.consumerGroups(), queues);
         this.preTrimHook = preTrimHook;
         this.copier = copier;
         this.releaser = new SavedMessageReleaser(
@@ -170,13 +170,13 @@ public final class LogRetention {
      */
     public boolean isCheckDueAfter(List<LogEntry> applied) {
         for (LogEntry entry : applied) {
-            uncheckedBytes += entry.frameBytes();
+            bytesSinceLastCheck += entry.frameBytes();
         }
         long trimIndex = queues.trimIndex();
-        if (uncheckedBytes < (long) (RECHECK_GROWTH_RATIO * capacityBytes) && trimIndex == seenTrimIndex) {
+        if (bytesSinceLastCheck < (long) (RECHECK_GROWTH_RATIO * capacityBytes) && trimIndex == seenTrimIndex) {
             return false;
         }
-        uncheckedBytes = 0;
+        bytesSinceLastCheck = 0;
         seenTrimIndex = trimIndex;
         if (capacityBytes > 0) {
             // The previous check may still be running, and sends must not fill the disk meanwhile.
@@ -191,12 +191,12 @@ public final class LogRetention {
      */
     public void check() {
         RaftStatus status = raft.status();
-        long logBytesMax = Math.max(1, config.capacity().logBytesMax(status.logBytes(), status.spareBytes()));
-        double share = (double) status.logBytes() / logBytesMax;
+        long logBytesMax = Math.max(1, config.capacity().logBytesMax(status.logBytes(), status.spareSegmentBytes()));
+        double usedRatio = (double) status.logBytes() / logBytesMax;
         capacityBytes = logBytesMax;
-        shortOfSpace = share >= config.trimRatio();
+        shortOfSpace = usedRatio >= config.trimRatio();
         gate.onLogMeasured(status.logBytes(), logBytesMax);
-        deletingSegments = deleteTrimmedSegments(status, share);
+        deletingSegments = deleteTrimmedSegments(status, usedRatio);
         if (!status.isLeader() || !shortOfSpace) {
             gate.clearTrimBlockers();
         }
@@ -208,7 +208,7 @@ public final class LogRetention {
                 && !proposing
                 && !deletingSegments
                 && !backup.current().mode().isFenced()) {
-            proposeTrim(status, share, logBytesMax);
+            proposeTrim(status, usedRatio, logBytesMax);
         }
     }
 
@@ -219,9 +219,9 @@ public final class LogRetention {
     private boolean hasAppliedEarlierTerms(RaftStatus status) {
         if (status.term() != leadingTerm) {
             leadingTerm = status.term();
-            inheritedIndex = status.lastIndex();
+            lastIndexAtTermStart = status.lastIndex();
         }
-        return status.appliedIndex() >= inheritedIndex;
+        return status.appliedIndex() >= lastIndexAtTermStart;
     }
 
     /**
@@ -269,12 +269,12 @@ public final class LogRetention {
      *
      * @return whether this call released more entries for deletion; only the next retention check sees the freed space
      */
-    private boolean deleteTrimmedSegments(RaftStatus status, double share) {
+    private boolean deleteTrimmedSegments(RaftStatus status, double usedRatio) {
         long trimIndex = queues.trimIndex();
         if (status.firstIndex() > trimIndex) {
             return false;
         }
-        if (share >= config.trimRatio() && machine.durableAppliedIndex() < trimIndex) {
+        if (usedRatio >= config.trimRatio() && machine.durableAppliedIndex() < trimIndex) {
             PhaseTimer phases = new PhaseTimer(clock);
             machine.flush();
             phases.endPhase("flush");
@@ -282,12 +282,12 @@ public final class LogRetention {
         }
         long upTo = Math.min(trimIndex, machine.durableAppliedIndex());
         raft.trim(upTo);
-        boolean more = upTo > droppedUpTo;
-        droppedUpTo = upTo;
+        boolean more = upTo > segmentsDeletedUpToIndex;
+        segmentsDeletedUpToIndex = upTo;
         return more;
     }
 
-    private void proposeTrim(RaftStatus status, double share, long logBytesMax) {
+    private void proposeTrim(RaftStatus status, double usedRatio, long logBytesMax) {
         PhaseTimer phases = new PhaseTimer(clock);
         long now = clock.millis();
         boolean ageIsDue = now >= nextAgeCheckMillis;
@@ -298,16 +298,16 @@ public final class LogRetention {
         List<SavedQueue> saved = queues.saved().queues();
         long bySize = 0;
         Optional<SizeTrim> sizeTrim = Optional.empty();
-        if (share >= config.trimRatio()) {
+        if (usedRatio >= config.trimRatio()) {
             long wanted = indexToShrinkTo(config.trimRatio() - TRIM_MARGIN, status, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
             gate.setTrimWaitsForBackup(waitingForBackup);
-            if (share >= config.trimHardShare() && !waitingForBackup) {
+            if (usedRatio >= config.hardTrimRatio() && !waitingForBackup) {
                 // The larger margin is not worth a gap in the backup.
                 wanted = Math.min(
-                        indexToShrinkTo(config.trimHardShare() - MARGIN_HARD, status, logBytesMax), archivedIndex);
+                        indexToShrinkTo(config.hardTrimRatio() - HARD_TRIM_MARGIN, status, logBytesMax), archivedIndex);
             }
-            sizeTrim = Optional.of(plan(wanted, status, share, logBytesMax));
+            sizeTrim = Optional.of(plan(wanted, status, usedRatio, logBytesMax));
             bySize = sizeTrim.get().upToIndex;
         }
         long byAge = ageIsDue || lastTrimIncomplete ? Math.min(lastExpiredIndex(status, now), archivedIndex) : 0;
@@ -321,21 +321,21 @@ public final class LogRetention {
         // If topics have different retention periods, propose the deletion (trim) command even when no log entry can be
         // deleted. The command's timestamp still expires messages in the topics with shorter retention.
         boolean floorsMove = ageIsDue
-                && topics.retentions(now)
+                && topics.retentionRangeAt(now)
                         .filter(range -> !range.minRetention().equals(range.maxRetention()))
                         .isPresent();
         boolean trims = bounded > queues.trimIndex();
-        boolean releases =
-                !saved.isEmpty() && (trims || ageIsDue || Math.abs(now - releasedAtMillis) >= RELEASE_INTERVAL_MILLIS);
+        boolean releases = !saved.isEmpty()
+                && (trims || ageIsDue || Math.abs(now - lastSavedMessageReleaseMillis) >= SAVED_MESSAGE_RELEASE_MILLIS);
         if (!trims && !floorsMove && !releases) {
             return;
         }
         // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
-        long copyBytesMax = Math.min(COPY_BYTES_MAX, (long) (copyBudgetRatio(share) * logBytesMax));
+        long copyBytesMax = Math.min(COPY_BYTES_MAX, (long) (copyBudgetRatio(usedRatio) * logBytesMax));
         long deletableIndex =
-                share >= config.trimHardShare() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
+                usedRatio >= config.hardTrimRatio() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
         BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
         LongConsumer trim = copiedIndex -> {
@@ -343,7 +343,7 @@ public final class LogRetention {
             lastTrimIncomplete = copiedIndex < bounded;
             long upToIndex = Math.min(copiedIndex, deletableIndex);
             if (upToIndex > queues.trimIndex() || floorsMove) {
-                propose(now, upToIndex, share, planIsCurrent, phases);
+                propose(now, upToIndex, usedRatio, planIsCurrent, phases);
             } else {
                 proposing = false;
             }
@@ -359,7 +359,7 @@ public final class LogRetention {
         phases.endPhase("plan");
         proposing = true;
         if (releases) {
-            releasedAtMillis = now;
+            lastSavedMessageReleaseMillis = now;
             ReserveAllocation allocation = sizeTrim.map(SizeTrim::allocation).orElseGet(reserves::refresh);
             releaser.release(
                     saved,
@@ -376,20 +376,20 @@ public final class LogRetention {
      * Returns how much may be copied before the next trim, as a fraction of the maximum log size. A trim that waits for
      * the backup begins at the hard threshold, so its copies must leave the space above that threshold to sends.
      */
-    private double copyBudgetRatio(double share) {
+    private double copyBudgetRatio(double usedRatio) {
         return waitingForBackup
-                ? Math.min(COPY_SHARE_MAX, Math.max(COPY_SHARE_MIN, config.trimHardShare() - share))
-                : COPY_SHARE_MAX;
+                ? Math.min(COPY_BUDGET_RATIO_MAX, Math.max(COPY_BUDGET_RATIO_MIN, config.hardTrimRatio() - usedRatio))
+                : COPY_BUDGET_RATIO_MAX;
     }
 
     /** Returns the index of the trim that shrinks the log to the given fraction of its maximum size, or 0 for none. */
-    private long indexToShrinkTo(double targetShare, RaftStatus status, long logBytesMax) {
+    private long indexToShrinkTo(double targetRatio, RaftStatus status, long logBytesMax) {
         long segmentBytes = config.segmentBytes();
         if (status.logBytes() <= segmentBytes) {
             return 0; // The log has only one segment, which cannot be deleted.
         }
-        long excessBytes = Math.max(0, status.logBytes() - (long) (targetShare * logBytesMax));
-        long oneTrimMax = Math.max((long) (ONE_TRIM_MAX * status.logBytes()), segmentBytes);
+        long excessBytes = Math.max(0, status.logBytes() - (long) (targetRatio * logBytesMax));
+        long oneTrimMax = Math.max((long) (RATIO_PER_TRIM_MAX * status.logBytes()), segmentBytes);
         long index = messageLog.trimIndexToFree(Math.min(excessBytes + segmentBytes, oneTrimMax));
         // Do not trim if the log has shrunk since its size was sampled. In that case the previous trim has just freed
         // space, and the number of bytes to free is out of date.
@@ -403,7 +403,7 @@ public final class LogRetention {
      * Plans a trim by size. It ends before the unread messages that may be neither deleted nor saved, and the topics of
      * those messages start to reject sends.
      */
-    private SizeTrim plan(long wantedIndex, RaftStatus status, double share, long logBytesMax) {
+    private SizeTrim plan(long wantedIndex, RaftStatus status, double usedRatio, long logBytesMax) {
         ReserveAllocation allocation = reserves.refresh();
         TrimPlan plan = allocation.planTrim(Math.max(wantedIndex, queues.trimIndex()));
         List<TopicBacklog> blockers = plan.blockers();
@@ -411,19 +411,19 @@ public final class LogRetention {
                 blockers.isEmpty() ? Long.MAX_VALUE : blockers.get(0).oldestUnreadLogIndex();
         // After waiting for the backup, even a blocked trim can free enough space for all other topics.
         long sufficientIndex =
-                indexToShrinkTo(config.trimHardShare() - LogSpaceGate.REOPEN_MARGIN, status, logBytesMax);
+                indexToShrinkTo(config.hardTrimRatio() - LogSpaceGate.REOPEN_MARGIN, status, logBytesMax);
         boolean staysFull = blockedIndex <= Math.max(sufficientIndex, queues.trimIndex());
-        gate.onTrimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, share);
+        gate.onTrimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, usedRatio);
         return new SizeTrim(Math.min(wantedIndex, blockedIndex - 1), allocation, plan);
     }
 
     private void propose(
-            long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent, PhaseTimer phases) {
+            long nowMillis, long upToIndex, double usedRatio, BooleanSupplier planIsCurrent, PhaseTimer phases) {
         proposing = true;
         preTrimHook.beforeTrim(lossFinder.findTrimLosses(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
             if (planIsCurrent.getAsBoolean()) {
                 phases.endPhase("deadLetter");
-                trim(nowMillis, upToIndex, share, phases);
+                trim(nowMillis, upToIndex, usedRatio, phases);
             } else {
                 proposing = false;
             }
@@ -439,12 +439,12 @@ public final class LogRetention {
         return gate.logUsedRatio() >= (1 + config.rejectRatio()) / 2;
     }
 
-    private void trim(long nowMillis, long upToIndex, double share, PhaseTimer phases) {
+    private void trim(long nowMillis, long upToIndex, double usedRatio, PhaseTimer phases) {
         proposer.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
             proposing = false;
             if (outcome.isDone()) {
                 phases.endPhase("commit");
-                log.info("trimmed the log upToIndex={} share={} {}", upToIndex, share, phases);
+                log.info("trimmed the log upToIndex={} share={} {}", upToIndex, usedRatio, phases);
             } else {
                 log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
             }
@@ -457,7 +457,7 @@ public final class LogRetention {
      * Returns the last index up to which all entries are older than the longest topic retention, or 0 if there is none.
      */
     private long lastExpiredIndex(RaftStatus status, long nowMillis) {
-        Optional<RetentionRange> range = topics.retentions(nowMillis);
+        Optional<RetentionRange> range = topics.retentionRangeAt(nowMillis);
         if (range.isEmpty() || queues.isExpirySuspended(nowMillis)) {
             return 0;
         }
@@ -489,7 +489,7 @@ public final class LogRetention {
      * of the log, and returns empty if that chunk has no such entry.
      */
     private OptionalLong timeAt(long index, long endIndex) {
-        List<LogEntry> entries = messageLog.readBlocking(index, PROBE_BYTES);
+        List<LogEntry> entries = messageLog.readBlocking(index, TIMESTAMP_READ_BYTES);
         for (LogEntry entry : entries) {
             if (entry.index() < endIndex && entry.type() == EntryType.COMMAND) {
                 return OptionalLong.of(Command.timestampMillisOf(entry.payload()));

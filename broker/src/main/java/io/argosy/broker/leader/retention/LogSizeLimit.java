@@ -6,17 +6,17 @@ public final class LogSizeLimit implements LogCapacity {
     /** Bounds the size of the state store, and so of snapshots. */
     private static final long OVERFLOW_BYTES_MAX = 64L << 30;
 
-    private final LogCapacity freeSpace;
+    private final LogCapacity diskCapacity;
     private volatile long maxBytes;
 
     /**
      * Creates the limit.
      *
-     * @param freeSpace the capacity derived from the free disk space, which applies while {@code maxBytes} is 0
+     * @param diskCapacity the capacity derived from the free disk space, which applies while {@code maxBytes} is 0
      */
-    public LogSizeLimit(long maxBytes, LogCapacity freeSpace) {
+    public LogSizeLimit(long maxBytes, LogCapacity diskCapacity) {
         this.maxBytes = maxBytes;
-        this.freeSpace = freeSpace;
+        this.diskCapacity = diskCapacity;
     }
 
     public long maxBytes() {
@@ -29,7 +29,7 @@ public final class LogSizeLimit implements LogCapacity {
 
     /** Returns the capacity that the log would have with the given limit. */
     public LogCapacity capacityWith(long otherMaxBytes) {
-        return otherMaxBytes > 0 ? LogCapacity.fixed(otherMaxBytes) : freeSpace;
+        return otherMaxBytes > 0 ? LogCapacity.fixed(otherMaxBytes) : diskCapacity;
     }
 
     @Override
@@ -44,7 +44,7 @@ public final class LogSizeLimit implements LogCapacity {
     @Override
     public long overflowBytes(long logBytes, long spareBytes) {
         long limit = maxBytes;
-        long disk = freeSpace.logBytesMax(logBytes, spareBytes);
+        long disk = diskCapacity.logBytesMax(logBytes, spareBytes);
         long half = Math.max(0, Math.max(0, disk - limit) - limit / 2) / 2;
         return Math.min(OVERFLOW_BYTES_MAX, limit > 0 ? Math.min(limit, half) : half);
     }
@@ -55,7 +55,7 @@ public final class LogSizeLimit implements LogCapacity {
     }
 
     @Override
-    public String limit() {
-        return capacityWith(maxBytes).limit();
+    public String describeLimit() {
+        return capacityWith(maxBytes).describeLimit();
     }
 }

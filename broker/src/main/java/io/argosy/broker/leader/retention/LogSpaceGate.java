@@ -54,12 +54,12 @@ public final class LogSpaceGate implements WriteGate {
     }
 
     @Override
-    public Optional<String> closed() {
-        return logFullError.map(this::withCause);
+    public Optional<String> rejectionReason() {
+        return logFullError.map(this::appendTrimProblem);
     }
 
     @Override
-    public Optional<String> closed(TopicView topic) {
+    public Optional<String> rejectionReason(TopicView topic) {
         Map<Integer, WriteBlockedTopic> now = trimBlockers;
         if (now.isEmpty()) {
             return Optional.empty();
@@ -70,11 +70,12 @@ public final class LogSpaceGate implements WriteGate {
         }
         return topic.reserveBytes() > 0
                 ? Optional.empty()
-                : noReserveError.map(reason -> withCause("topic " + topic.name() + " rejects new messages: " + reason));
+                : noReserveError.map(
+                        reason -> appendTrimProblem("topic " + topic.name() + " rejects new messages: " + reason));
     }
 
     /** Adds why the log is not trimmed. Producers of all topics get this text, so it must not contain names. */
-    private String withCause(String reason) {
+    private String appendTrimProblem(String reason) {
         if (!trimBlockers.isEmpty()) {
             return reason
                     + "; unread messages of a topic with --when-full refuse block the trim, and 'argosy cluster status'"
@@ -100,7 +101,7 @@ public final class LogSpaceGate implements WriteGate {
      * a trim that does is due only from the hard threshold.
      */
     OptionalLong bytesLeftDuringTrim() {
-        double threshold = trimWaitsForBackup ? config.trimHardShare() : config.trimRatio();
+        double threshold = trimWaitsForBackup ? config.hardTrimRatio() : config.trimRatio();
         return logUsedRatio < threshold ? OptionalLong.empty() : OptionalLong.of(bytesUntilFull);
     }
 
@@ -114,7 +115,7 @@ public final class LogSpaceGate implements WriteGate {
         bytesUntilFull = (long) (config.rejectRatio() * logBytesMax) - logBytes;
         logUsedRatio = share;
         if (logFullError.isEmpty() && share >= config.rejectRatio()) {
-            logFullError = Optional.of(config.capacity().limit() + ". The log has " + logBytes + " bytes; at "
+            logFullError = Optional.of(config.capacity().describeLimit() + ". The log has " + logBytes + " bytes; at "
                     + (long) (config.rejectRatio() * logBytesMax) + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
@@ -157,10 +158,10 @@ public final class LogSpaceGate implements WriteGate {
             }
         });
 
-        double threshold = config.trimHardShare() - (noReserveError.isPresent() ? REOPEN_MARGIN : 0);
+        double threshold = config.hardTrimRatio() - (noReserveError.isPresent() ? REOPEN_MARGIN : 0);
         boolean closes = reservesAtRisk && !now.isEmpty() && share >= threshold;
         if (closes && noReserveError.isEmpty()) {
-            noReserveError = Optional.of("the log has reached " + Math.round(100 * config.trimHardShare())
+            noReserveError = Optional.of("the log has reached " + Math.round(100 * config.hardTrimRatio())
                     + "% of its limit and cannot be trimmed, so only topics with a reserve accept messages");
             log.error("messages to topics without a reserve are rejected, the log cannot be trimmed share={}", share);
         } else if (!closes && noReserveError.isPresent()) {

@@ -59,8 +59,8 @@ public final class OrphanedMessageCanceler {
             DueTicket due = tickets.get(i);
             scanCursor = new DueTicket(due.millis(), due.ticket() + 1);
             Optional<PendingMessage> found = finder.apply(due.ticket()).filter(PendingMessage::isPending);
-            bytes += found.map(
-                            message -> message.isInLog() ? 0 : message.bytes().remaining())
+            bytes += found.map(message ->
+                            message.isPayloadInLog() ? 0 : message.bytes().remaining())
                     .orElse(0);
             if (found.isPresent() && isPurged(found.get().topicId())) {
                 inFlight.incrementAndGet();
@@ -70,6 +70,6 @@ public final class OrphanedMessageCanceler {
     }
 
     private boolean isPurged(int topicId) {
-        return state.topics().topicOrDeleted(topicId).isEmpty();
+        return state.topics().topicIncludingDeleted(topicId).isEmpty();
     }
 }

@@ -28,26 +28,31 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
      * The largest producer batch that is copied to the state store as a unit, measured by its size after unpacking. The
      * state machine unpacks a batch in one step, so the messages of a larger batch are copied individually.
      */
-    private static final long BATCH_SINGLES_BYTES_MAX = 32 << 20;
+    private static final long UNPACKED_BATCH_BYTES_MAX = 32 << 20;
 
     @Override
     public Step next(long fromIndex, long upToIndex, long bytesMax) {
         CopyCommandBuilder step = new CopyCommandBuilder(upToIndex, bytesMax);
         Optional<String> problem = Optional.empty();
         try {
-            pendingTable.scanInLog(fromIndex, upToIndex + 1, step::add);
+            pendingTable.scanMessagesInLog(fromIndex, upToIndex + 1, step::add);
         } catch (StoreClosedException e) {
             throw e;
         } catch (RuntimeException e) {
             problem = Optional.of("cannot trim the log past unreadable delayed or half messages. If no replica has"
                     + " them, find them with 'argosy timer list' and 'argosy txn list', then cancel them or roll them"
                     + " back. Cause: " + e);
-            step.clearUpTo = Math.min(step.clearUpTo, Math.max(fromIndex, step.currentLogIndex) - 1);
+            step.trimmableUpToIndex = Math.min(step.trimmableUpToIndex, Math.max(fromIndex, step.currentLogIndex) - 1);
         }
         Optional<Command> command = step.bytes == 0
                 ? Optional.empty()
                 : Optional.of(new CopyPendingToStore(clock.millis(), step.messages, step.batches));
-        return new Step(command, step.bytes, Math.min(step.clearUpTo, step.firstIndex - 1), step.clearUpTo, problem);
+        return new Step(
+                command,
+                step.bytes,
+                Math.min(step.trimmableUpToIndex, step.firstIndex - 1),
+                step.trimmableUpToIndex,
+                problem);
     }
 
     /**
@@ -68,18 +73,18 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
         /**
          * The index up to which the log can be trimmed once this command has copied its messages to the state store.
          */
-        private long clearUpTo;
+        private long trimmableUpToIndex;
 
         // The following fields describe the log entry whose messages are currently being added to the command.
         private long currentLogIndex;
         private @Nullable PendingMessageBatch currentBatch;
         private Optional<StorePendingBatch> compactBatch = Optional.empty();
-        private int messagesBefore;
-        private long bytesBefore;
+        private int messageCountBeforeBatch;
+        private long bytesBeforeBatch;
         private boolean wholeBatchCopied;
 
         CopyCommandBuilder(long upToIndex, long bytesMax) {
-            this.clearUpTo = upToIndex;
+            this.trimmableUpToIndex = upToIndex;
             this.bytesMax = bytesMax;
         }
 
@@ -90,23 +95,23 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
             // the whole batch or its individual messages, whichever is smaller. After a split, each command could
             // choose individual messages, although together they are larger than the batch.
             if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compactBatch.isPresent())) {
-                clearUpTo = message.logIndex() - 1;
+                trimmableUpToIndex = message.logIndex() - 1;
                 return false;
             }
             PendingMessageBatch batch = sameEntry && currentBatch != null ? currentBatch : read(message.logIndex());
             if (wholeBatchCopied) {
                 return true;
             }
-            PendingMessage whole = PendingMessageReader.withBytes(message, batch);
+            PendingMessage whole = PendingMessageReader.loadPayload(message, batch);
             messages.add(new CopyPendingToStore.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
             bytes += CopyPendingToStore.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
             stateBytes +=
                     CopyPendingToStore.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
-            if (compactBatch.isPresent() && bytes - bytesBefore > batch.sizeBytes()) {
-                messages.subList(messagesBefore, messages.size()).clear();
+            if (compactBatch.isPresent() && bytes - bytesBeforeBatch > batch.sizeBytes()) {
+                messages.subList(messageCountBeforeBatch, messages.size()).clear();
                 batches.add(new CopyPendingToStore.Batch(currentLogIndex, compactBatch.get()));
-                stateBytes += batch.expandedBytes() - (bytes - bytesBefore);
-                bytes = bytesBefore + batch.sizeBytes();
+                stateBytes += batch.expandedBytes() - (bytes - bytesBeforeBatch);
+                bytes = bytesBeforeBatch + batch.sizeBytes();
                 wholeBatchCopied = true;
             }
             return true;
@@ -116,10 +121,10 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
             currentLogIndex = logIndex;
             PendingMessageBatch batch = pendingReader.batch(logIndex);
             currentBatch = batch;
-            compactBatch = batch.compactCommand().filter(any -> batch.expandedBytes() <= BATCH_SINGLES_BYTES_MAX);
+            compactBatch = batch.compactCommand().filter(any -> batch.expandedBytes() <= UNPACKED_BATCH_BYTES_MAX);
             firstIndex = Math.min(firstIndex, logIndex);
-            messagesBefore = messages.size();
-            bytesBefore = bytes;
+            messageCountBeforeBatch = messages.size();
+            bytesBeforeBatch = bytes;
             wholeBatchCopied = false;
             return batch;
         }

@@ -30,7 +30,7 @@ public final class PendingMessageBudget {
 
     private record SharesCacheKey(ReservePool pool, long second, long messageSteps, long byteSteps) {}
 
-    private record Shares(SharesCacheKey basis, SharedBudget messages, SharedBudget bytes) {}
+    private record Shares(SharesCacheKey cacheKey, SharedBudget messages, SharedBudget bytes) {}
 
     private final ReplicatedState state;
     private final Supplier<ReservePool> pool;
@@ -61,7 +61,7 @@ public final class PendingMessageBudget {
     }
 
     /** Returns the error text if the topic currently rejects delayed and half messages. */
-    public Optional<String> problem(TopicView topic) {
+    public Optional<String> rejectionReason(TopicView topic) {
         if (!isHalfUsed()) {
             return Optional.empty();
         }
@@ -69,7 +69,7 @@ public final class PendingMessageBudget {
         long bytesMax = bytesMax(now);
         Totals all = state.pending().totals();
         if (!state.features().isOn(Feature.PENDING_BY_TOPIC)) {
-            return problem(topic, all, new Totals(messagesMax, bytesMax), "the broker group's limit");
+            return rejectionReason(topic, all, new Totals(messagesMax, bytesMax), "the broker group's limit");
         }
         SharesCacheKey basis = new SharesCacheKey(
                 now,
@@ -77,7 +77,7 @@ public final class PendingMessageBudget {
                 all.messages() * RECOMPUTE_STEPS / messagesMax,
                 all.bytes() * RECOMPUTE_STEPS / (bytesMax + 1));
         Shares known = shares;
-        if (known == null || !known.basis.equals(basis)) {
+        if (known == null || !known.cacheKey.equals(basis)) {
             known = new Shares(
                     basis,
                     computeShares(now, messagesMax, Totals::messages),
@@ -86,14 +86,14 @@ public final class PendingMessageBudget {
         }
         int topicId = topic.topicId();
         String namespace = now.namespaceOf(topic);
-        return problem(
+        return rejectionReason(
                 topic,
                 state.pending().totalsByTopic().getOrDefault(topicId, Totals.NONE),
                 new Totals(known.messages.shareOf(topicId, namespace), known.bytes.shareOf(topicId, namespace)),
                 "the topic's share");
     }
 
-    private static Optional<String> problem(TopicView topic, Totals used, Totals limit, String limitName) {
+    private static Optional<String> rejectionReason(TopicView topic, Totals used, Totals limit, String limitName) {
         boolean tooMany = used.messages() >= limit.messages();
         if (!tooMany && used.bytes() < limit.bytes()) {
             return Optional.empty();
@@ -125,7 +125,10 @@ public final class PendingMessageBudget {
     private SharedBudget.Usage usageOf(ReservePool now, int topicId, long amount) {
         return new SharedBudget.Usage(
                 topicId,
-                state.topics().topicOrDeleted(topicId).map(now::namespaceOf).orElse("%" + topicId),
+                state.topics()
+                        .topicIncludingDeleted(topicId)
+                        .map(now::namespaceOf)
+                        .orElse("%" + topicId),
                 amount);
     }
 }

@@ -36,7 +36,7 @@ public final class PreTrimCopier {
     private final CommandProposer proposer;
     private final ReplicatedState state;
     private final MessageLog messageLog;
-    private final CopySource pendingSource;
+    private final CopySource pendingMessageSource;
     private final Executor workers;
     private final MonotonicScheduler timers;
     private final InstantSource clock;
@@ -59,7 +59,7 @@ public final class PreTrimCopier {
         this.proposer = proposer;
         this.state = state;
         this.messageLog = messageLog;
-        this.pendingSource = new PendingCopySource(state.pending(), pendingReader, clock);
+        this.pendingMessageSource = new PendingCopySource(state.pending(), pendingReader, clock);
         this.workers = workers;
         this.timers = timers;
         this.clock = clock;
@@ -86,7 +86,7 @@ public final class PreTrimCopier {
     void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer onDone) {
         CopySource unread = new UnreadCopySource(state, messageLog, toSave, upToIndex, clock);
         long trimIndex = state.queues().trimIndex();
-        List<Progress> sources = Stream.of(pendingSource, unread)
+        List<Progress> sources = Stream.of(pendingMessageSource, unread)
                 .map(source -> new Progress(source, trimIndex))
                 .toList();
         new Run(sources, upToIndex, bytesMax, onDone).copyNext();
@@ -95,12 +95,12 @@ public final class PreTrimCopier {
     /** How far one source has come in a run. */
     private static final class Progress {
         final CopySource source;
-        long clearUpTo;
+        long trimmableUpToIndex;
         boolean started;
 
-        Progress(CopySource source, long clearUpTo) {
+        Progress(CopySource source, long trimmableUpToIndex) {
             this.source = source;
-            this.clearUpTo = clearUpTo;
+            this.trimmableUpToIndex = trimmableUpToIndex;
         }
     }
 
@@ -124,13 +124,13 @@ public final class PreTrimCopier {
         /** Advances the source that holds the trim back the most, until a command is needed or the run is over. */
         void copyNext() {
             Progress last = slowestSource();
-            while (last.clearUpTo < upToIndex && (bytesLeft > 0 || !last.started)) {
+            while (last.trimmableUpToIndex < upToIndex && (bytesLeft > 0 || !last.started)) {
                 long startNanos = timers.nanoTime();
                 long startLogBytes = logBytes();
-                CopySource.Step step =
-                        last.source.next(last.clearUpTo + 1, upToIndex, Math.max(1, Math.min(stepBytes, bytesLeft)));
+                CopySource.Step step = last.source.next(
+                        last.trimmableUpToIndex + 1, upToIndex, Math.max(1, Math.min(stepBytes, bytesLeft)));
                 last.started = true;
-                last.clearUpTo = Math.max(last.clearUpTo, step.trimLimitBefore());
+                last.trimmableUpToIndex = Math.max(last.trimmableUpToIndex, step.trimLimitBefore());
                 if (step.problem().isPresent()) {
                     detectedProblem = step.problem();
                     upToIndex = Math.min(upToIndex, step.trimLimitAfter());
@@ -139,7 +139,7 @@ public final class PreTrimCopier {
                     propose(last, step, startNanos, startLogBytes);
                     return;
                 }
-                last.clearUpTo = step.trimLimitAfter();
+                last.trimmableUpToIndex = step.trimLimitAfter();
                 last = slowestSource();
             }
             finish();
@@ -157,7 +157,7 @@ public final class PreTrimCopier {
                             finish();
                             return;
                         }
-                        source.clearUpTo = step.trimLimitAfter();
+                        source.trimmableUpToIndex = step.trimLimitAfter();
                         bytesLeft -= step.bytes();
                         adjustStepSize(logBytes() - startLogBytes - step.bytes(), timers.nanoTime() - startNanos);
                     }));
@@ -165,7 +165,7 @@ public final class PreTrimCopier {
 
         private void adjustStepSize(long othersBytes, long tookNanos) {
             stepBytes = Math.max(STEP_BYTES_MIN, Math.min(STEP_BYTES_MAX, 2 * othersBytes));
-            if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && slowestSource().clearUpTo < upToIndex) {
+            if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && slowestSource().trimmableUpToIndex < upToIndex) {
                 timers.schedule(tookNanos, () -> workers.execute(this::copyNext));
             } else {
                 copyNext();
@@ -177,12 +177,12 @@ public final class PreTrimCopier {
                 detectedProblem.ifPresent(text -> log.error("{}", text));
                 problem = detectedProblem;
             }
-            onDone.accept(Math.min(upToIndex, slowestSource().clearUpTo));
+            onDone.accept(Math.min(upToIndex, slowestSource().trimmableUpToIndex));
         }
 
         private Progress slowestSource() {
             return sources.stream()
-                    .min(Comparator.comparingLong(progress -> progress.clearUpTo))
+                    .min(Comparator.comparingLong(progress -> progress.trimmableUpToIndex))
                     .orElseThrow();
         }
 

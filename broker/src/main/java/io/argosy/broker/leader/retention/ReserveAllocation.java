@@ -63,7 +63,7 @@ public final class ReserveAllocation {
     private final Map<Integer, Demand> demands = new LinkedHashMap<>();
     private final FairShares shares;
     private final Map<Integer, Long> rejectThresholds;
-    private final Set<Integer> protectedIds = new HashSet<>();
+    private final Set<Integer> protectedTopicIds = new HashSet<>();
 
     /** @param enabled whether the feature level allows messages to be saved */
     ReserveAllocation(
@@ -86,12 +86,12 @@ public final class ReserveAllocation {
                         .filter(demand -> !demand.topic().rejectsWhenFull())
                         .map(demand -> new FairShares.Claim(demand.topicId(), demand.namespace, demand.excessBytes()))
                         .toList());
-        live.stream().map(Demand::topicId).filter(shares::isGranted).forEach(protectedIds::add);
+        live.stream().map(Demand::topicId).filter(shares::isGranted).forEach(protectedTopicIds::add);
         List<Demand> rejecting = live.stream()
                 .filter(demand -> demand.topic().rejectsWhenFull())
                 .sorted(SMALLEST_FIRST)
                 .toList();
-        demandsThatFit(rejecting, overflowBytes).forEach(demand -> protectedIds.add(demand.topicId()));
+        demandsThatFit(rejecting, overflowBytes).forEach(demand -> protectedTopicIds.add(demand.topicId()));
     }
 
     /** Returns the allocation below feature level 16, where nothing is saved. */
@@ -148,7 +148,7 @@ public final class ReserveAllocation {
 
     /** Returns whether the topic is protected; false if the allocation does not know it. */
     public boolean isProtected(int topicId) {
-        return protectedIds.contains(topicId);
+        return protectedTopicIds.contains(topicId);
     }
 
     /** Returns whether the topic's unread messages block a trim if they are not protected. */
@@ -161,7 +161,7 @@ public final class ReserveAllocation {
      * Returns the unread bytes up to which the topic is protected, if no other topic changes. A {@code refuse} topic
      * rejects sends at this size. Returns 0 if the allocation does not know the topic.
      */
-    public long shareBytes(int topicId) {
+    public long poolShareBytes(int topicId) {
         Demand demand = demands.get(topicId);
         return demand == null
                 ? 0

@@ -26,12 +26,12 @@ public final class ReserveAllocator {
     private final ReplicatedState state;
     private final TopicBacklogs backlogs;
     private final LogCapacity capacity;
-    private final IntToLongFunction savedBytes;
-    private final LongSupplier savedBytesTotal;
+    private final IntToLongFunction savedMessageBytesOfTopic;
+    private final LongSupplier totalSavedMessageBytes;
 
     private final AtomicLong poolBytes = new AtomicLong(UNMEASURED);
     private volatile NamespaceReserves namespaces = NamespaceReserves.NONE;
-    private volatile ReserveAllocation latest = ReserveAllocation.NONE;
+    private volatile ReserveAllocation latestAllocation = ReserveAllocation.NONE;
 
     // Used only by the thread that calls refreshIfDue.
     private boolean wasLeading;
@@ -40,22 +40,22 @@ public final class ReserveAllocator {
     /**
      * Creates the allocator. Call it before the first entry is applied.
      *
-     * @param savedBytes returns the size of a topic's saved messages, given its ID
-     * @param savedBytesTotal returns the size of all saved messages
+     * @param savedMessageBytesOfTopic returns the size of a topic's saved messages, given its ID
+     * @param totalSavedMessageBytes returns the size of all saved messages
      */
     public ReserveAllocator(
             RaftNode raft,
             ReplicatedState state,
             TopicBacklogs backlogs,
             LogCapacity capacity,
-            IntToLongFunction savedBytes,
-            LongSupplier savedBytesTotal) {
+            IntToLongFunction savedMessageBytesOfTopic,
+            LongSupplier totalSavedMessageBytes) {
         this.raft = raft;
         this.state = state;
         this.backlogs = backlogs;
         this.capacity = capacity;
-        this.savedBytes = savedBytes;
-        this.savedBytesTotal = savedBytesTotal;
+        this.savedMessageBytesOfTopic = savedMessageBytesOfTopic;
+        this.totalSavedMessageBytes = totalSavedMessageBytes;
         state.settings().onChange(this::readNamespaces);
         readNamespaces();
     }
@@ -73,7 +73,8 @@ public final class ReserveAllocator {
     public long poolBytes() {
         RaftStatus status = raft.status();
         // Count the saved messages as free space. Otherwise saving them would shrink the pool that they must fit into.
-        long logBytesMax = capacity.logBytesMax(status.logBytes(), status.spareBytes() + savedBytesTotal.getAsLong());
+        long logBytesMax = capacity.logBytesMax(
+                status.logBytes(), status.spareSegmentBytes() + totalSavedMessageBytes.getAsLong());
         return poolBytes.updateAndGet(previous -> capacity.isFixed()
                 ? ReservePool.poolBytesFor(logBytesMax)
                 : ReservePool.stablePoolBytesFor(logBytesMax, previous));
@@ -92,21 +93,22 @@ public final class ReserveAllocator {
 
     private long overflowBytes() {
         RaftStatus status = raft.status();
-        return capacity.overflowBytes(status.logBytes(), status.spareBytes() + savedBytesTotal.getAsLong());
+        return capacity.overflowBytes(
+                status.logBytes(), status.spareSegmentBytes() + totalSavedMessageBytes.getAsLong());
     }
 
     /**
      * Returns the last allocation that was computed, without blocking. The leader refreshes it every few seconds. On a
      * follower, it is {@link ReserveAllocation#NONE}.
      */
-    public ReserveAllocation latest() {
-        return latest;
+    public ReserveAllocation latestAllocation() {
+        return latestAllocation;
     }
 
     /** Measures all topics now and allocates the pool. A trim must use this method. Call it only on the leader. */
     public ReserveAllocation refresh() {
         ReserveAllocation allocation = allocate(backlogs.measureAll());
-        latest = allocation;
+        latestAllocation = allocation;
         return allocation;
     }
 
@@ -115,7 +117,7 @@ public final class ReserveAllocator {
         return allocate(backlogs.recentBacklogs());
     }
 
-    /** Keeps {@link #latest} up to date. Call it about twice a second, from one thread. */
+    /** Keeps {@link #latestAllocation} up to date. Call it about twice a second, from one thread. */
     public void refreshIfDue(boolean leading, long nowNanos) {
         if (leading == wasLeading && Math.abs(nowNanos - lastRefreshNanos) < REFRESH_NANOS) {
             return;
@@ -124,12 +126,13 @@ public final class ReserveAllocator {
         lastRefreshNanos = nowNanos;
         // Followers track the size of the pool too, so that it does not shrink when the leader changes.
         var unused = poolBytes();
-        latest = leading && state.features().isOn(Feature.RESERVES) ? recentAllocation() : ReserveAllocation.NONE;
+        latestAllocation =
+                leading && state.features().isOn(Feature.RESERVES) ? recentAllocation() : ReserveAllocation.NONE;
     }
 
     private ReserveAllocation allocate(List<TopicBacklog> measured) {
         return state.features().isOn(Feature.RESERVES)
-                ? new ReservePool(poolBytes(), namespaces).allocate(measured, savedBytes, overflowBytes())
+                ? new ReservePool(poolBytes(), namespaces).allocate(measured, savedMessageBytesOfTopic, overflowBytes())
                 : ReserveAllocation.withoutPool(measured);
     }
 }

@@ -38,13 +38,13 @@ public final class ReserveGate implements WriteGate {
     private static final Logger log = LoggerFactory.getLogger(ReserveGate.class);
 
     /**
-     * Every so many calls, {@link #check} measures the topics that accept messages too. An offset reset or a new consumer
+     * Every so many calls, {@link #recheckBlockedTopics} measures the topics that accept messages too. An offset reset or a new consumer
      * group can fill a reserve without any send.
      */
     static final int CHECKS_PER_SCAN = 10;
 
     /** Topics that grow together reduce each other's shares, so the shares follow in steps of this part of the pool. */
-    private static final int SHARE_STEPS = 16;
+    private static final int SHARE_UPDATES_PER_POOL = 16;
 
     /** @param appendedBytes the value of {@link QueueIndex#appendedBytes} just before the measurement */
     private record Measurement(TopicBacklog backlog, long appendedBytes) {}
@@ -62,15 +62,15 @@ public final class ReserveGate implements WriteGate {
     private final Map<Integer, Measurement> measurements = new ConcurrentHashMap<>();
 
     /** By topic ID, the shares of the topics without a reserve. */
-    private volatile Map<Integer, Long> shares = Map.of();
+    private volatile Map<Integer, Long> poolShareBytesByTopic = Map.of();
 
     /** By topic ID, the reserves that are reduced because they no longer fit the pool or their namespace's limit. */
     private volatile Map<Integer, Long> reducedReserves = Map.of();
 
     // Used only on the applier thread.
     private final Set<TopicView> appendedTopics = new HashSet<>();
-    private final Set<Integer> grownSinceStep = new HashSet<>();
-    private long bytesSinceStep;
+    private final Set<Integer> topicsGrownSinceShareUpdate = new HashSet<>();
+    private long bytesSinceShareUpdate;
     private long appliedTerm;
 
     // Used only by the thread that calls check.
@@ -93,19 +93,19 @@ public final class ReserveGate implements WriteGate {
         this.logSpace = logSpace;
         this.throttle = new SendThrottle(logSpace::bytesLeftDuringTrim, timers);
         this.leading = leading;
-        queues.onAdvance((topicId, queueId, maxOffset) ->
+        queues.addAppendListener((topicId, queueId, maxOffset) ->
                 topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(appendedTopics::add));
     }
 
     @Override
-    public Optional<String> closed() {
-        return logSpace.closed();
+    public Optional<String> rejectionReason() {
+        return logSpace.rejectionReason();
     }
 
     @Override
-    public Optional<String> closed(TopicView topic) {
+    public Optional<String> rejectionReason(TopicView topic) {
         Optional<WriteBlockedTopic> full = blockedTopic(topic);
-        return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.closed(topic);
+        return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.rejectionReason(topic);
     }
 
     public SendThrottle throttle() {
@@ -113,7 +113,7 @@ public final class ReserveGate implements WriteGate {
     }
 
     @Override
-    public void respond(int topicId, int sizeBytes, Runnable response) {
+    public void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
         throttle.respond(topicId, sizeBytes, response);
     }
 
@@ -134,7 +134,7 @@ public final class ReserveGate implements WriteGate {
                 1,
                 topic.reserveBytes() > 0
                         ? Math.min(topic.reserveBytes(), reducedReserves.getOrDefault(topic.topicId(), Long.MAX_VALUE))
-                        : shares.getOrDefault(topic.topicId(), Long.MAX_VALUE));
+                        : poolShareBytesByTopic.getOrDefault(topic.topicId(), Long.MAX_VALUE));
     }
 
     /**
@@ -169,43 +169,44 @@ public final class ReserveGate implements WriteGate {
         long term = entries.get(entries.size() - 1).term();
         if (term != appliedTerm) {
             appliedTerm = term;
-            measureAll();
+            measureAllBacklogs();
         } else if (!appendedTopics.isEmpty() && features.isOn(Feature.RESERVES)) {
-            updateSharesIfNeeded(entries);
+            updatePoolSharesIfNeeded(entries);
             for (TopicView topic : appendedTopics) {
                 if (blockedTopic(topic).isEmpty() && mayBeFull(topic)) {
-                    measure(topic);
+                    measureBacklog(topic);
                 }
             }
         }
         appendedTopics.clear();
     }
 
-    private void updateSharesIfNeeded(List<LogEntry> entries) {
+    private void updatePoolSharesIfNeeded(List<LogEntry> entries) {
         boolean lacksShare = false;
         for (TopicView topic : appendedTopics) {
             if (topic.reserveBytes() == 0) {
-                grownSinceStep.add(topic.topicId());
-                lacksShare |= !shares.containsKey(topic.topicId());
+                topicsGrownSinceShareUpdate.add(topic.topicId());
+                lacksShare |= !poolShareBytesByTopic.containsKey(topic.topicId());
             }
         }
-        bytesSinceStep += entries.stream().mapToLong(LogEntry::frameBytes).sum();
-        if (lacksShare || bytesSinceStep >= pool.get().bytes() / SHARE_STEPS) {
-            grownSinceStep.forEach(topicId -> topics.topic(topicId).ifPresent(this::measure));
-            grownSinceStep.clear();
-            bytesSinceStep = 0;
-            updateShares();
+        bytesSinceShareUpdate +=
+                entries.stream().mapToLong(LogEntry::frameBytes).sum();
+        if (lacksShare || bytesSinceShareUpdate >= pool.get().bytes() / SHARE_UPDATES_PER_POOL) {
+            topicsGrownSinceShareUpdate.forEach(topicId -> topics.topic(topicId).ifPresent(this::measureBacklog));
+            topicsGrownSinceShareUpdate.clear();
+            bytesSinceShareUpdate = 0;
+            updatePoolShares();
         }
     }
 
-    private void updateShares() {
-        shares = pool.get()
+    private void updatePoolShares() {
+        poolShareBytesByTopic = pool.get()
                 .rejectThresholds(
                         measurements.values().stream().map(Measurement::backlog).toList());
     }
 
     private void updateLimits() {
-        updateShares();
+        updatePoolShares();
         List<TopicView> reserved = measurements.isEmpty() ? List.of() : topics.topicsWithReserve();
         Map<Integer, Long> fitted = new HashMap<>(pool.get().effectiveReserves(reserved));
         reserved.forEach(topic -> fitted.remove(topic.topicId(), topic.reserveBytes()));
@@ -223,28 +224,28 @@ public final class ReserveGate implements WriteGate {
      * Lets the topics whose consumers have read messages accept sends again. Call it about twice a second, from one
      * thread that may block on the state store.
      */
-    public void check() {
+    public void recheckBlockedTopics() {
         if (leading.getAsBoolean() && ++checkCount % CHECKS_PER_SCAN == 0) {
-            measureAll();
+            measureAllBacklogs();
             logChanges();
         } else {
-            topicsAtLimit().forEach(full -> measure(full.topic()));
+            topicsAtLimit().forEach(full -> measureBacklog(full.topic()));
             updateLimits();
         }
     }
 
-    private void measureAll() {
+    private void measureAllBacklogs() {
         measurements
                 .keySet()
                 .removeIf(topicId ->
                         topics.topic(topicId).filter(TopicView::rejectsWhenFull).isEmpty());
         if (features.isOn(Feature.RESERVES)) {
-            topics.matching(TopicView::rejectsWhenFull).forEach(this::measure);
+            topics.matching(TopicView::rejectsWhenFull).forEach(this::measureBacklog);
         }
         updateLimits();
     }
 
-    private void measure(TopicView topic) {
+    private void measureBacklog(TopicView topic) {
         long appendedBytes = queues.appendedBytes(topic.topicId());
         measurements.put(topic.topicId(), new Measurement(backlogs.of(topic), appendedBytes));
     }

@@ -53,7 +53,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
                             TopicView topic = backlog.topic();
                             long saved = savedBytes.applyAsLong(topic.topicId());
                             // Messages from before feature level 16 have no known size until they are saved.
-                            long needed = backlog.lowerBound()
+                            long needed = backlog.sizesAreLowerBounds()
                                     ? Math.max(backlog.unreadBytes(), saved)
                                     : backlog.unreadBytes();
                             return new Demand(

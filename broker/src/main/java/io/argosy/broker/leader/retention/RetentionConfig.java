@@ -8,7 +8,7 @@ import java.time.Duration;
  * @param capacity the log capacity
  * @param segmentBytes the size of a segment, the unit in which the log shrinks
  * @param trimRatio the usage at which the oldest messages are deleted regardless of age; default 0.75
- * @param trimHardShare the usage at which a trim deletes more at once; default 0.85
+ * @param hardTrimRatio the usage at which a trim deletes more at once; default 0.85
  * @param rejectRatio the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
  *     trims
  * @param ageCheckInterval the interval between checks for expired messages; default 10 min. A shorter one is more precise
@@ -18,7 +18,7 @@ public record RetentionConfig(
         LogCapacity capacity,
         long segmentBytes,
         double trimRatio,
-        double trimHardShare,
+        double hardTrimRatio,
         double rejectRatio,
         Duration ageCheckInterval) {
 
@@ -29,9 +29,9 @@ public record RetentionConfig(
         if (segmentBytes < 1) {
             throw new IllegalArgumentException("segmentBytes " + segmentBytes);
         }
-        if (!(0 < trimRatio && trimRatio < trimHardShare && trimHardShare < rejectRatio && rejectRatio <= 1)) {
+        if (!(0 < trimRatio && trimRatio < hardTrimRatio && hardTrimRatio < rejectRatio && rejectRatio <= 1)) {
             throw new IllegalArgumentException("shares must ascend between 0 and 1: trim " + trimRatio + ", hard "
-                    + trimHardShare + ", refuse " + rejectRatio);
+                    + hardTrimRatio + ", refuse " + rejectRatio);
         }
     }
 

@@ -50,8 +50,8 @@ final class SavedMessageReleaser {
             InstantSource clock) {
         this.proposer = proposer;
         this.queues = state.queues();
-        this.saved = state.saved();
-        this.unacked = new UnackedTrimLossFinder(state.progress(), queues);
+        this.saved = state.savedMessages();
+        this.unacked = new UnackedTrimLossFinder(state.consumerGroups(), queues);
         this.preTrimHook = preTrimHook;
         this.logIsFull = logIsFull;
         this.workers = workers;
@@ -81,7 +81,7 @@ final class SavedMessageReleaser {
             if (backlog != null) {
                 long firstKept =
                         keepsSaved.test(queue.topicId()) ? firstRetainedOffset(queue, backlog) : Long.MAX_VALUE;
-                saved.releaseBelow(queue, firstKept).ifPresent(releases::add);
+                saved.planReleaseBelow(queue, firstKept).ifPresent(releases::add);
             }
         }
         if (releases.isEmpty()) {
@@ -107,7 +107,7 @@ final class SavedMessageReleaser {
         releases.forEach(release -> ends.put(new Queue(release.topicId(), release.queueId()), release.toOffset()));
         return unacked.findLossesBelow((topicId, queueId) -> {
             Long end = ends.get(new Queue(topicId, queueId));
-            return end == null ? 0 : Math.min(end, queues.firstInLog(topicId, queueId));
+            return end == null ? 0 : Math.min(end, queues.firstOffsetInLog(topicId, queueId));
         });
     }
 

@@ -24,7 +24,7 @@ final class SharedBudget {
     private final boolean hasNamespaces;
     private final Map<Integer, Long> usageByTopic = new HashMap<>();
     private final Map<String, Long> usageByNamespace = new HashMap<>();
-    private final Map<String, Long> countedByNamespace = new HashMap<>();
+    private final Map<String, Long> cappedUsageByNamespace = new HashMap<>();
     private final long total;
 
     /** @param hasNamespaces whether the cluster has isolated namespaces; if not, nothing is held back for them */
@@ -34,12 +34,14 @@ final class SharedBudget {
         uses.stream()
                 .collect(Collectors.groupingBy(Usage::namespace, Collectors.toMap(Usage::topicId, Usage::amount)))
                 .forEach((namespace, amounts) -> usageByNamespace.put(
-                        namespace, count(amounts, namespacePartOf(budget), SharedBudget::withHeadroom, usageByTopic)));
-        total = count(usageByNamespace, budget, this::namespacePartOf, countedByNamespace);
+                        namespace,
+                        capAndSumUsage(amounts, namespaceLimitOf(budget), SharedBudget::withHeadroom, usageByTopic)));
+        total = capAndSumUsage(usageByNamespace, budget, this::namespaceLimitOf, cappedUsageByNamespace);
     }
 
     /** Puts each amount into {@code counted}, limited to its part of what the larger ones leave. Returns their sum. */
-    private static <K> long count(Map<K, Long> amounts, long limit, LongUnaryOperator part, Map<K, Long> counted) {
+    private static <K> long capAndSumUsage(
+            Map<K, Long> amounts, long limit, LongUnaryOperator part, Map<K, Long> counted) {
         List<Map.Entry<K, Long>> largestFirst = new ArrayList<>(amounts.entrySet());
         largestFirst.sort(Map.Entry.<K, Long>comparingByValue().reversed());
         long sum = 0;
@@ -54,15 +56,15 @@ final class SharedBudget {
     /** Returns the amount that the topic may use if no other topic changes. */
     long shareOf(int topicId, String namespace) {
         long inNamespace = usageByNamespace.getOrDefault(namespace, 0L);
-        long namespaceShare = namespacePartOf(budget - total + countedByNamespace.getOrDefault(namespace, 0L));
+        long namespaceShare = namespaceLimitOf(budget - total + cappedUsageByNamespace.getOrDefault(namespace, 0L));
         return withHeadroom(namespaceShare - inNamespace + usageByTopic.getOrDefault(topicId, 0L));
     }
 
-    private long namespacePartOf(long left) {
-        return hasNamespaces ? withHeadroom(left) : left;
+    private long namespaceLimitOf(long remaining) {
+        return hasNamespaces ? withHeadroom(remaining) : remaining;
     }
 
-    private static long withHeadroom(long left) {
-        return Math.max(0, left - left / 4);
+    private static long withHeadroom(long remaining) {
+        return Math.max(0, remaining - remaining / 4);
     }
 }

@@ -29,7 +29,7 @@ public record SpaceReporter(
 
     /** Reports the figures that the leader measured a few seconds ago, which is cheaper than {@link #recentReport}. */
     public Report cachedReport() {
-        ReserveAllocation latest = reserves.latest();
+        ReserveAllocation latest = reserves.latestAllocation();
         return latest.hasPool() ? new Report(this, latest) : recentReport();
     }
 
@@ -38,19 +38,19 @@ public record SpaceReporter(
 
         private final SpaceReporter source;
         private final ReserveAllocation allocation;
-        private final Map<Integer, TopicBacklog> byTopicId = new HashMap<>();
+        private final Map<Integer, TopicBacklog> backlogsByTopicId = new HashMap<>();
 
         private Report(SpaceReporter source, ReserveAllocation allocation) {
             this.source = source;
             this.allocation = allocation;
             allocation
                     .backlogs()
-                    .forEach(backlog -> byTopicId.put(backlog.topic().topicId(), backlog));
+                    .forEach(backlog -> backlogsByTopicId.put(backlog.topic().topicId(), backlog));
         }
 
-        public LogSpace log() {
+        public LogSpace logSpace() {
             RaftStatus status = source.raft.status();
-            long limitBytes = source.config.capacity().logBytesMax(status.logBytes(), status.spareBytes());
+            long limitBytes = source.config.capacity().logBytesMax(status.logBytes(), status.spareSegmentBytes());
             return LogSpace.newBuilder()
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
@@ -64,7 +64,7 @@ public record SpaceReporter(
         /** Returns the figures of the topics by name; empty below feature level 16. */
         public Map<String, TopicSpace> spaceByTopic(List<TopicView> topics) {
             Map<String, TopicSpace> byName = new HashMap<>();
-            topics.forEach(topic -> topic(topic).ifPresent(space -> byName.put(topic.name(), space)));
+            topics.forEach(topic -> topicSpace(topic).ifPresent(space -> byName.put(topic.name(), space)));
             return byName;
         }
 
@@ -72,19 +72,19 @@ public record SpaceReporter(
          * Returns the topic's figures; empty below feature level 16. A topic that is newer than the measurement is
          * measured now, and its protection is left unset.
          */
-        public Optional<TopicSpace> topic(TopicView topic) {
+        public Optional<TopicSpace> topicSpace(TopicView topic) {
             if (!allocation.hasPool()) {
                 return Optional.empty();
             }
-            TopicBacklog measured = byTopicId.get(topic.topicId());
+            TopicBacklog measured = backlogsByTopicId.get(topic.topicId());
             TopicBacklog backlog = measured == null ? source.backlogs.of(topic) : measured;
             TopicSpace.Builder space = TopicSpace.newBuilder()
                     .setStoredBytes(backlog.storedBytes())
                     .setUnreadBytes(backlog.unreadBytes())
-                    .setLowerBound(backlog.lowerBound())
+                    .setLowerBound(backlog.sizesAreLowerBounds())
                     .setSavedBytes(source.saved.bytesOf(topic.topicId()));
             if (measured != null) {
-                space.setShareBytes(allocation.shareBytes(topic.topicId()))
+                space.setShareBytes(allocation.poolShareBytes(topic.topicId()))
                         .setIsProtected(allocation.isProtected(topic.topicId()));
             }
             return Optional.of(space.build());

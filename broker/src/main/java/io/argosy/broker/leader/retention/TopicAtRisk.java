@@ -10,19 +10,19 @@ import java.util.Optional;
  * A topic whose unread messages nearly fill its share of the reserve pool, or exceed it, at a time when that matters.
  * Operators are warned about such topics before messages are deleted or sends are rejected.
  *
- * @param shareBytes the unread bytes up to which the topic is protected
+ * @param poolShareBytes the unread bytes up to which the topic is protected
  * @param isProtected whether the unread messages still fit the share
  * @param largestBacklog the topic that takes the most space in the log, which may be the same topic
  */
 public record TopicAtRisk(
         TopicBacklog backlog,
-        long shareBytes,
+        long poolShareBytes,
         boolean isProtected,
         Consequence consequence,
         TopicBacklog largestBacklog) {
 
     /** A topic is at risk once its unread messages take this fraction of its share. */
-    private static final double SHARE_WARN_RATIO = 0.8;
+    private static final double POOL_SHARE_WARN_RATIO = 0.8;
 
     /**
      * Shares matter only when the log is trimmed by size, so warnings begin when it is this full. The value is below
@@ -59,9 +59,9 @@ public record TopicAtRisk(
         List<TopicAtRisk> found = new ArrayList<>();
         for (TopicBacklog backlog : backlogs) {
             TopicView topic = backlog.topic();
-            long shareBytes = allocation.shareBytes(topic.topicId());
+            long shareBytes = allocation.poolShareBytes(topic.topicId());
             boolean isProtected = allocation.isProtected(topic.topicId());
-            boolean nearlyFull = !isProtected || backlog.unreadBytes() >= SHARE_WARN_RATIO * shareBytes;
+            boolean nearlyFull = !isProtected || backlog.unreadBytes() >= POOL_SHARE_WARN_RATIO * shareBytes;
             boolean matters = topic.rejectsWhenFull() || logUsed >= LOG_WARN_RATIO;
             if (!topic.isDeleted() && backlog.hasUnread() && nearlyFull && matters) {
                 found.add(new TopicAtRisk(

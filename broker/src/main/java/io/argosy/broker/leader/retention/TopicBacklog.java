@@ -12,7 +12,7 @@ import java.util.Optional;
  *     messages, and its expired messages until a trim reaches them
  * @param unreadBytes the size of the unread messages, whether they are in the log or saved
  * @param unreadLogBytes the part of {@code unreadBytes} that is still in the log
- * @param lowerBound whether the topic has messages from before feature level 16, which the sizes leave out
+ * @param sizesAreLowerBounds whether the topic has messages from before feature level 16, which the sizes leave out
  * @param firstUnreadOffsets by queue ID, the offset of the first unread message that is not deleted; only queues that
  *     have such a message are present
  * @param slowestGroup the consumer group that has not read the oldest unread message; empty if nothing is unread, or if
@@ -24,7 +24,7 @@ public record TopicBacklog(
         long storedBytes,
         long unreadBytes,
         long unreadLogBytes,
-        boolean lowerBound,
+        boolean sizesAreLowerBounds,
         Map<Integer, Long> firstUnreadOffsets,
         Optional<String> slowestGroup,
         long oldestUnreadLogIndex) {
@@ -43,7 +43,7 @@ public record TopicBacklog(
                 storedBytes,
                 unreadBytes,
                 unreadLogBytes,
-                lowerBound,
+                sizesAreLowerBounds,
                 firstUnreadOffsets,
                 slowestGroup,
                 oldestUnreadLogIndex);

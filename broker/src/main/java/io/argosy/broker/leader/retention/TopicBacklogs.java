@@ -66,7 +66,7 @@ public final class TopicBacklogs {
         this.features = state.features();
         this.topics = state.topics();
         this.queues = state.queues();
-        this.groups = state.progress();
+        this.groups = state.consumerGroups();
         this.isGroupExpired = isGroupExpired;
         this.nanoClock = nanoClock;
         this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
@@ -109,7 +109,8 @@ public final class TopicBacklogs {
     public List<TopicBacklog> measureAll() {
         long startNanos = nanoClock.getAsLong();
         Map<Integer, TopicView> byId = new LinkedHashMap<>();
-        Stream.concat(topics.all().stream(), topics.deleted()).forEach(topic -> byId.put(topic.topicId(), topic));
+        Stream.concat(topics.all().stream(), topics.softDeletedTopics())
+                .forEach(topic -> byId.put(topic.topicId(), topic));
         meters.keySet().retainAll(byId.keySet());
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
         byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic)));

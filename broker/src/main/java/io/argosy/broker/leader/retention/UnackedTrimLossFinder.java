@@ -42,7 +42,7 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
                     .toList()) {
                 long stays = staying.computeIfAbsent(
                         new Queue(view.topicId(), view.queueId()), queue -> survivor.of(queue.topicId, queue.queueId));
-                if (stays > view.base()) {
+                if (stays > view.baseOffset()) {
                     found.put(new GroupQueueKey(group, view.topicId(), view.queueId()), stays);
                 }
             }

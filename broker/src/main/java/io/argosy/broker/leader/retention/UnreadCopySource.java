@@ -39,7 +39,7 @@ final class UnreadCopySource implements CopySource {
      * The bytes of log that one command may read, as a multiple of its size limit. Small entries that lie far apart
      * take much more reading than they have bytes.
      */
-    private static final int READ_FACTOR = 64;
+    private static final int READ_AMPLIFICATION_MAX = 64;
 
     /** The number of message ranges that all queues together look up in advance. */
     private static final int LOOKAHEAD_RANGES = 1 << 16;
@@ -79,9 +79,9 @@ final class UnreadCopySource implements CopySource {
         this.log = log;
         this.clock = clock;
         this.plannedUpTo = upToIndex;
-        for (SavedQueue saved : state.saved().queues()) {
+        for (SavedQueue saved : state.savedMessages().queues()) {
             if (saved.nextLogIndex() <= upToIndex) {
-                state.topics().topicOrDeleted(saved.topicId()).ifPresent(topic -> {
+                state.topics().topicIncludingDeleted(saved.topicId()).ifPresent(topic -> {
                     QueueCursor cursor = new QueueCursor(topic, saved.queueId(), saved.endOffset());
                     cursor.trimBarrierIndex = saved.nextLogIndex();
                     cursors.add(cursor);
@@ -98,7 +98,7 @@ final class UnreadCopySource implements CopySource {
         int topicId = topic.topicId();
         if (queues.saved().find(topicId, queueId).isEmpty()) {
             long first = Math.max(firstUnread, queues.minOffsetAfterTrim(topicId, queueId, 0, clock.millis()));
-            queues.positionFrom(topicId, queueId, first)
+            queues.firstMessageAtOrAfter(topicId, queueId, first)
                     .filter(position -> position.logIndex() <= plannedUpTo)
                     .flatMap(position -> queues.rangeAt(topicId, queueId, position.offset()))
                     .ifPresent(range -> cursors.add(new QueueCursor(topic, queueId, range.baseOffset())));
@@ -111,7 +111,9 @@ final class UnreadCopySource implements CopySource {
         CommandBuilder command = new CommandBuilder();
         Optional<String> problem = Optional.empty();
         try {
-            while (command.bytes < bytesMax && command.readBytes < READ_FACTOR * bytesMax && fillBuffer(upToIndex)) {
+            while (command.bytes < bytesMax
+                    && command.readBytes < READ_AMPLIFICATION_MAX * bytesMax
+                    && fillBuffer(upToIndex)) {
                 command.addNext(upToIndex, bytesMax);
             }
         } catch (StoreClosedException e) {

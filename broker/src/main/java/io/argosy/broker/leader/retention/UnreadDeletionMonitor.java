@@ -52,7 +52,7 @@ public final class UnreadDeletionMonitor {
 
     private final ConsumerGroupViews groups;
     private final TopicCatalog topics;
-    private final LongSupplier deletions;
+    private final LongSupplier deletionCount;
     private final LongSupplier nanoClock;
 
     private volatile List<Loss> losses = List.of();
@@ -61,22 +61,22 @@ public final class UnreadDeletionMonitor {
 
     // Confined to the scanning thread.
     private final Map<Key, Warning> warnings = new HashMap<>();
-    private long seenDeletions;
+    private long seenDeletionCount;
     private long nextScanNanos;
 
     /**
      * Creates the monitor.
      *
-     * @param deletions a value that changes whenever messages are deleted; 0 if none ever were
+     * @param deletionCount a value that changes whenever messages are deleted; 0 if none ever were
      * @param nanoClock a monotonic clock
      */
     public UnreadDeletionMonitor(
-            ConsumerGroupViews groups, TopicCatalog topics, LongSupplier deletions, LongSupplier nanoClock) {
+            ConsumerGroupViews groups, TopicCatalog topics, LongSupplier deletionCount, LongSupplier nanoClock) {
         this.groups = groups;
         this.topics = topics;
-        this.deletions = deletions;
+        this.deletionCount = deletionCount;
         this.nanoClock = nanoClock;
-        this.countsLoaded = deletions.getAsLong() == 0;
+        this.countsLoaded = deletionCount.getAsLong() == 0;
         this.nextScanNanos = nanoClock.getAsLong();
     }
 
@@ -110,13 +110,13 @@ public final class UnreadDeletionMonitor {
      */
     public int scan(boolean leading) {
         long startNanos = nanoClock.getAsLong();
-        long deletionsNow = deletions.getAsLong();
-        if (deletionsNow == seenDeletions || startNanos - nextScanNanos < 0) {
+        long deletionsNow = deletionCount.getAsLong();
+        if (deletionsNow == seenDeletionCount || startNanos - nextScanNanos < 0) {
             return 0;
         }
-        seenDeletions = deletionsNow;
+        seenDeletionCount = deletionsNow;
         topicLosses = topics.all().stream()
-                .map(topic -> new TopicLoss(topic, groups.deletedWithoutGroup(topic.topicId())))
+                .map(topic -> new TopicLoss(topic, groups.messagesDeletedWithoutConsumerGroup(topic.topicId())))
                 .filter(loss -> loss.messages() > 0)
                 .sorted(Comparator.comparingLong(TopicLoss::messages).reversed())
                 .toList();
@@ -133,8 +133,8 @@ public final class UnreadDeletionMonitor {
             Map<Integer, Long> byTopic = new TreeMap<>();
             groups.group(group)
                     .ifPresent(view -> view.queues().stream()
-                            .filter(queue -> queue.deletedUnread() > 0)
-                            .forEach(queue -> byTopic.merge(queue.topicId(), queue.deletedUnread(), Long::sum)));
+                            .filter(queue -> queue.deletedUnreadCount() > 0)
+                            .forEach(queue -> byTopic.merge(queue.topicId(), queue.deletedUnreadCount(), Long::sum)));
             byTopic.forEach((topicId, messages) ->
                     topics.topic(topicId).ifPresent(topic -> found.add(new Loss(group, topic, messages))));
         }

@@ -34,9 +34,9 @@ public record ClientDescription(
     public enum DepartureKind {
         /** The client has not left. */
         NONE,
-        GOODBYE,
+        GRACEFUL,
         /** The client disconnected or timed out. */
-        SILENCE
+        DISCONNECTED
     }
 
     /** @param truncated whether the list of names is truncated */

@@ -35,5 +35,5 @@ public interface ClientLiveness {
     void onDisconnected(Consumer<String> listener);
 
     /** Adds a listener for clients that close or time out. It is called on any thread. */
-    void onGone(Consumer<String> listener);
+    void onDeparted(Consumer<String> listener);
 }

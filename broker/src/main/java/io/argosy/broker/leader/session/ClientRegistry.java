@@ -59,7 +59,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      */
     static final Duration DISCONNECTED_EXPIRY = Duration.ofSeconds(12);
 
-    private static final long REPORTED_LATE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long REPORT_DELAY_TOLERANCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long a new leader treats unknown clients as alive. RocketMQ gRPC heartbeats are up to 30 s apart. */
     public static final Duration NEW_LEADER_GRACE = Duration.ofSeconds(35);
@@ -71,13 +71,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * The interval at which a follower repeats a client's unchanged subscriptions to the leader. The leader may have
      * expired the client, or may have had no memory to store them.
      */
-    static final Duration REPORT_REFRESH = EXPIRY.dividedBy(2);
+    static final Duration REPORT_REFRESH_INTERVAL = EXPIRY.dividedBy(2);
 
     /**
      * The size limit for the clients' topic lists in one report from a follower to the leader. The report must be small
      * because the leader parses it on a network thread. Lists that do not fit are sent in later reports.
      */
-    private static final int LISTS_BYTES_MAX = 1 << 20;
+    private static final int REPORT_TOPIC_LISTS_BYTES_MAX = 1 << 20;
 
     /** The maximum number of invalid filters that operators see at once for one consumer group. */
     static final int INVALID_FILTERS_MAX = 20;
@@ -94,16 +94,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private final ConcurrentHashMap<String, Integer> clientCountsByUser = new ConcurrentHashMap<>();
 
     /** The clients that have closed at this replica since it last reported its clients to the leader. */
-    private final ConcurrentLinkedQueue<String> goneSinceReport = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<String> departedSinceLastReport = new ConcurrentLinkedQueue<>();
 
-    private final List<Consumer<String>> goneListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<String>> departureListeners = new CopyOnWriteArrayList<>();
     private final List<BiConsumer<String, Set<String>>> subscribedListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> disconnectedListeners = new CopyOnWriteArrayList<>();
     /** The clients whose last connection has ended, until they reconnect or count as gone. */
     private final Set<String> disconnectedClients = ConcurrentHashMap.newKeySet();
 
     private volatile long graceEndNanos;
-    private volatile long ledSinceNanos;
+    private volatile long leaderSinceNanos;
     /** When this replica last reported its clients to the leader. Only one thread creates these reports. */
     private long lastReportNanos;
 
@@ -118,8 +118,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         this.selfId = selfId;
         this.nanoClock = nanoClock;
         this.lists = new TopicListInterner(memory);
-        this.ledSinceNanos = nanoClock.getAsLong();
-        this.graceEndNanos = ledSinceNanos + NEW_LEADER_GRACE.toNanos();
+        this.leaderSinceNanos = nanoClock.getAsLong();
+        this.graceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
         this.lastReportNanos = nanoClock.getAsLong();
     }
 
@@ -129,9 +129,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile long seenLocallyNanos;
 
         volatile boolean seenLocally;
-        volatile boolean gone;
+        volatile boolean departed;
         /** Whether the client is gone only because it disconnected from this replica. It may be using another. */
-        volatile boolean goneLocally;
+        volatile boolean departedLocally;
 
         volatile ClientKind type = ClientKind.UNSPECIFIED;
         volatile String group = "";
@@ -155,7 +155,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         /** Whether the leader has yet to be told the client's current type, consumer group and subscriptions. */
         volatile boolean needsReport = true;
 
-        /** The client's last activity as of its last full report, from which {@link #REPORT_REFRESH} counts. */
+        /** The client's last activity as of its last full report, from which {@link #REPORT_REFRESH_INTERVAL} counts. */
         volatile long reportedSeenNanos;
 
         /** The connections on which the client's requests arrive. Compared by identity, and copied on write. */
@@ -267,9 +267,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         client.lastSeenNanos = nowNanos;
         client.seenLocallyNanos = nowNanos;
         client.seenLocally = true;
-        if (client.gone) {
-            client.gone = false;
-            client.goneLocally = false;
+        if (client.departed) {
+            client.departed = false;
+            client.departedLocally = false;
         }
     }
 
@@ -300,7 +300,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         if (client != null) {
             Map<String, RawFilterExpression> wanted = new HashMap<>();
             subscriptions.forEach(subscription -> wanted.put(
-                    subscription.topic(), new RawFilterExpression(subscription.sql(), subscription.expression())));
+                    subscription.topic(),
+                    new RawFilterExpression(subscription.isSqlFilter(), subscription.expression())));
             setTopics(client, lists.acquire(ClientKey.user(clientId), wanted), true);
         }
     }
@@ -387,8 +388,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     @Override
     public void onTermination(String clientId) {
-        goneSinceReport.add(clientId);
-        markGone(clientId);
+        departedSinceLastReport.add(clientId);
+        markDeparted(clientId);
     }
 
     @Override
@@ -415,7 +416,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     private boolean isAlive(TrackedClient client) {
-        return !client.gone && nanoClock.getAsLong() - client.lastSeenNanos < EXPIRY.toNanos();
+        return !client.departed && nanoClock.getAsLong() - client.lastSeenNanos < EXPIRY.toNanos();
     }
 
     /**
@@ -431,17 +432,17 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     @Override
     public boolean closedCleanly(String clientId) {
         TrackedClient client = clients.get(clientId);
-        return client != null && client.gone && !client.goneLocally;
+        return client != null && client.departed && !client.departedLocally;
     }
 
     @Override
-    public void onGone(Consumer<String> listener) {
-        goneListeners.add(listener);
+    public void onDeparted(Consumer<String> listener) {
+        departureListeners.add(listener);
     }
 
     /** Returns the sorted client IDs of the consumer group's live members. */
     public List<String> clientsOf(String group) {
-        return keysOf(group).stream().map(ClientKey::clientId).toList();
+        return clientKeysOf(group).stream().map(ClientKey::clientId).toList();
     }
 
     /**
@@ -480,7 +481,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return Optional.ofNullable(clients.get(key)).map(client -> client.group);
     }
 
-    private List<String> keysOf(String group) {
+    private List<String> clientKeysOf(String group) {
         return clients.entrySet().stream()
                 .filter(entry -> entry.getValue().group.equals(group) && isAlive(entry.getValue()))
                 .map(Map.Entry::getKey)
@@ -604,7 +605,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     /** Returns up to {@link #INVALID_FILTERS_MAX} invalid filters of the consumer group's live members, sorted. */
     public List<InvalidFilter> invalidFilters(String group) {
-        return keysOf(group).stream()
+        return clientKeysOf(group).stream()
                 .flatMap(clientId ->
                         Optional.ofNullable(clients.get(clientId)).flatMap(client -> client.subscriptions).stream()
                                 .flatMap(list -> list.filters().entrySet().stream())
@@ -626,12 +627,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         departures.dropTimedOut();
         // Clients that disconnected from this replica may be alive elsewhere, so treat them as unknown.
         clients.forEach((clientId, client) -> {
-            if (client.goneLocally && clients.remove(clientId, client)) {
+            if (client.departedLocally && clients.remove(clientId, client)) {
                 releaseClient(clientId, client);
             }
         });
-        ledSinceNanos = nanoClock.getAsLong();
-        graceEndNanos = ledSinceNanos + NEW_LEADER_GRACE.toNanos();
+        leaderSinceNanos = nanoClock.getAsLong();
+        graceEndNanos = leaderSinceNanos + NEW_LEADER_GRACE.toNanos();
     }
 
     /** Removes the clients that have been inactive for too long. Call it about once a second. */
@@ -640,12 +641,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         disconnectedClients.removeIf(clientId -> resolveDisconnect(clientId, nowNanos));
         clients.forEach((clientId, client) -> {
             if (nowNanos - client.lastSeenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
-                if (!client.gone) {
-                    recordDeparture(clientId, client, DepartureKind.SILENCE);
+                if (!client.departed) {
+                    recordDeparture(clientId, client, DepartureKind.DISCONNECTED);
                 }
                 releaseClient(clientId, client);
-                if (!client.gone) {
-                    notifyGone(clientId);
+                if (!client.departed) {
+                    notifyDeparted(clientId);
                 }
             }
         });
@@ -660,16 +661,16 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         // replicas report activity slightly late.
         if (client == null
                 || !client.connections.isEmpty()
-                || client.lastSeenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
-                || client.disconnectedNanos - ledSinceNanos < 0) {
+                || client.lastSeenNanos - client.disconnectedNanos > REPORT_DELAY_TOLERANCE_NANOS
+                || client.disconnectedNanos - leaderSinceNanos < 0) {
             return true;
         }
         if (nowNanos - client.disconnectedNanos < DISCONNECTED_EXPIRY.toNanos()) {
             return false;
         }
-        if (!client.gone) {
-            client.goneLocally = true;
-            markGone(clientId);
+        if (!client.departed) {
+            client.departedLocally = true;
+            markDeparted(clientId);
         }
         return true;
     }
@@ -684,7 +685,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
         for (int i = 0; i < report.getGoneCount(); i++) {
             String user = i < report.getGoneUsersCount() ? report.getGoneUsers(i) : "";
-            keysWithId.apply(ClientKey.of(user, report.getGone(i))).forEach(this::markGone);
+            keysWithId.apply(ClientKey.of(user, report.getGone(i))).forEach(this::markDeparted);
         }
     }
 
@@ -706,8 +707,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             client.lastSeenNanos = seenNanos;
         } else if (seenNanos - client.lastSeenNanos > 0) {
             client.lastSeenNanos = seenNanos;
-            client.gone = false;
-            client.goneLocally = false;
+            client.departed = false;
+            client.departedLocally = false;
         }
         // A report without the client's type only says that the client was active, so keep the known details.
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
@@ -730,7 +731,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * @param everything whether to include all clients of this replica in full, instead of the changes since the last
      *     report
      */
-    public ClientReport report(boolean everything) {
+    public ClientReport buildReport(boolean everything) {
         long nowNanos = nanoClock.getAsLong();
         ClientReport.Builder report = ClientReport.newBuilder().setTellsUsers(true);
         int[] listsBytes = {0};
@@ -739,17 +740,17 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 client.needsReport = true;
             }
             long seenNanos = client.seenLocallyNanos;
-            if (client.seenLocally && !client.gone && (client.needsReport || seenNanos - lastReportNanos >= 0)) {
+            if (client.seenLocally && !client.departed && (client.needsReport || seenNanos - lastReportNanos >= 0)) {
                 ClientSighting.Builder sighting = report.addSeenBuilder()
                         .setClientId(ClientKey.clientId(clientId))
                         .setUser(ClientKey.user(clientId))
                         .setAgeMillis((int) TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos));
-                if (client.needsReport || seenNanos - client.reportedSeenNanos >= REPORT_REFRESH.toNanos()) {
+                if (client.needsReport || seenNanos - client.reportedSeenNanos >= REPORT_REFRESH_INTERVAL.toNanos()) {
                     // Clear the flag first, so that a concurrent change is included in the next report.
                     client.needsReport = false;
                     client.reportedSeenNanos = seenNanos;
                     sighting.setClientType(client.type.number()).setGroup(client.group);
-                    if (listsBytes[0] >= LISTS_BYTES_MAX) {
+                    if (listsBytes[0] >= REPORT_TOPIC_LISTS_BYTES_MAX) {
                         client.needsReport = true;
                     } else {
                         client.subscriptions.ifPresent(list -> addSubscriptions(list, sighting));
@@ -759,7 +760,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 }
             }
         });
-        for (String gone = goneSinceReport.poll(); gone != null; gone = goneSinceReport.poll()) {
+        for (String gone = departedSinceLastReport.poll(); gone != null; gone = departedSinceLastReport.poll()) {
             report.addGone(ClientKey.clientId(gone)).addGoneUsers(ClientKey.user(gone));
         }
         lastReportNanos = nowNanos;
@@ -810,18 +811,19 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return fresh;
     }
 
-    private void markGone(String clientId) {
+    private void markDeparted(String clientId) {
         TrackedClient client = getOrAdd(clientId);
-        if (!client.gone) {
-            client.gone = true;
-            recordDeparture(clientId, client, client.goneLocally ? DepartureKind.SILENCE : DepartureKind.GOODBYE);
-            notifyGone(clientId);
+        if (!client.departed) {
+            client.departed = true;
+            recordDeparture(
+                    clientId, client, client.departedLocally ? DepartureKind.DISCONNECTED : DepartureKind.GRACEFUL);
+            notifyDeparted(clientId);
         }
     }
 
-    private void notifyGone(String clientId) {
+    private void notifyDeparted(String clientId) {
         if (!isAliveWithUser(clientId)) {
-            goneListeners.forEach(listener -> listener.accept(clientId));
+            departureListeners.forEach(listener -> listener.accept(clientId));
         }
     }
 

@@ -19,7 +19,7 @@ final class DepartedClients {
     private final Deque<Departure> departures = new ArrayDeque<>();
 
     synchronized void add(String key, ClientDescription client, long nowNanos) {
-        dropOld(nowNanos);
+        dropPastRetention(nowNanos);
         if (departures.size() >= CLIENTS_MAX) {
             departures.removeFirst();
         }
@@ -30,7 +30,7 @@ final class DepartedClients {
      * Forgets the departed clients that timed out at this replica, because they may only have moved to another replica.
      */
     synchronized void dropTimedOut() {
-        departures.removeIf(departure -> departure.client.departure() == ClientDescription.DepartureKind.SILENCE);
+        departures.removeIf(departure -> departure.client.departure() == ClientDescription.DepartureKind.DISCONNECTED);
     }
 
     /**
@@ -38,12 +38,12 @@ final class DepartedClients {
      * its last activity and its departure are brought up to date.
      */
     synchronized void forEach(long nowNanos, BiConsumer<String, ClientDescription> consumer) {
-        dropOld(nowNanos);
+        dropPastRetention(nowNanos);
         departures.forEach(departure -> consumer.accept(
                 departure.key, departure.client.withElapsedTime(Duration.ofNanos(nowNanos - departure.atNanos))));
     }
 
-    private void dropOld(long nowNanos) {
+    private void dropPastRetention(long nowNanos) {
         while (!departures.isEmpty() && nowNanos - departures.getFirst().atNanos >= RETENTION.toNanos()) {
             departures.removeFirst();
         }

@@ -18,9 +18,9 @@ final class EventRateMeter {
         this.startNanos = nowNanos;
     }
 
-    synchronized void add(int things, long nowNanos) {
+    synchronized void add(int events, long nowNanos) {
         rollOver(nowNanos);
-        count += things;
+        count += events;
     }
 
     synchronized double perSecond(long nowNanos) {

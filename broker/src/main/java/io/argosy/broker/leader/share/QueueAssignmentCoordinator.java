@@ -40,7 +40,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     static final int MEMBERS_MAX = 1_000;
 
     /** Maximum number of members of all consumer groups together. Each takes about 1 KB. */
-    static final int READERS_OF_ALL_MAX = 10_000;
+    static final int TOTAL_MEMBERS_MAX = 10_000;
 
     private static final int MEMBER_CHARS_MAX = 1_024;
 
@@ -49,11 +49,11 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     /**
      * Lists and creates the consumer groups in the replicated state.
      *
-     * @param hasAllSharers whether every consumer group to which an earlier leader assigned queues is guaranteed to be
+     * @param knowsAllPreviouslyAssignedGroups whether every consumer group to which an earlier leader assigned queues is guaranteed to be
      *     in the replicated state; depends on the cluster's feature level
      */
     public record ConsumerGroupAccess(
-            Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creator) {}
+            Supplier<List<String>> names, BooleanSupplier knowsAllPreviouslyAssignedGroups, GroupCreator creator) {}
 
     /** Creates a consumer group unless it exists. */
     public interface GroupCreator {
@@ -72,7 +72,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     private final TopicAccessChecker topicAccess;
     private final LeadershipView leadership;
     private final MonotonicScheduler timers;
-    private final int readersOfAllMax;
+    private final int totalMembersMax;
 
     private final Map<GroupTopicName, QueueRebalancer> rebalancers = new HashMap<>();
     private boolean leading;
@@ -89,7 +89,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers) {
-        this(topics, groups, topicAccess, leadership, timers, READERS_OF_ALL_MAX);
+        this(topics, groups, topicAccess, leadership, timers, TOTAL_MEMBERS_MAX);
     }
 
     QueueAssignmentCoordinator(
@@ -98,8 +98,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             TopicAccessChecker topicAccess,
             LeadershipView leadership,
             MonotonicScheduler timers,
-            int readersOfAllMax) {
-        this.readersOfAllMax = readersOfAllMax;
+            int totalMembersMax) {
+        this.totalMembersMax = totalMembersMax;
         this.topics = topics;
         this.groups = groups;
         this.topicAccess = topicAccess;
@@ -123,42 +123,42 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     @Override
-    public void assign(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
-        topicAccess.group(context, asked.group());
-        topicAccess.find(context, Use.READ, asked.topic());
-        if (asked.member().isBlank() || asked.member().length() > MEMBER_CHARS_MAX) {
+    public void assign(CallContext context, AssignmentRequest request, Completion<BitSet> completion) {
+        topicAccess.authorizeGroup(context, request.group());
+        topicAccess.findAuthorizedTopic(context, Use.READ, request.topic());
+        if (request.member().isBlank() || request.member().length() > MEMBER_CHARS_MAX) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "the member needs a name of 1 to " + MEMBER_CHARS_MAX + " characters");
         }
-        Runnable serve = () -> runOnTimer(() -> serve(context, asked, completion));
-        if (asked.leaving()) {
+        Runnable serve = () -> runOnTimer(() -> serve(context, request, completion));
+        if (request.leaving()) {
             serve.run();
         } else {
-            groups.creator.withGroup(asked.group(), completion, serve);
+            groups.creator.withGroup(request.group(), completion, serve);
         }
     }
 
-    private void serve(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
+    private void serve(CallContext context, AssignmentRequest request, Completion<BitSet> completion) {
         syncLeadership();
-        GroupTopicName key = new GroupTopicName(asked.group(), asked.topic());
+        GroupTopicName key = new GroupTopicName(request.group(), request.topic());
         if (!leading) {
             completion.notLeader();
-        } else if (asked.leaving()) {
+        } else if (request.leaving()) {
             Optional.ofNullable(rebalancers.get(key))
-                    .ifPresent(sharing -> sharing.leave(asked.member(), asked.sequence()));
+                    .ifPresent(sharing -> sharing.leave(request.member(), request.sequence()));
             completion.complete(new BitSet());
         } else {
-            handleRequest(context, key, asked, completion);
+            handleRequest(context, key, request, completion);
         }
     }
 
     private void handleRequest(
-            CallContext context, GroupTopicName key, AssignmentRequest asked, Completion<BitSet> completion) {
+            CallContext context, GroupTopicName key, AssignmentRequest request, Completion<BitSet> completion) {
         Optional<TopicView> topic = topics.topic(key.topic);
         QueueRebalancer known = rebalancers.get(key);
         String user = context.identity().user();
-        if (known == null || !known.hasMember(asked.member())) {
-            Optional<String> full = limitError(key, user, known == null ? 0 : known.size());
+        if (known == null || !known.hasMember(request.member())) {
+            Optional<String> full = limitError(key, user, known == null ? 0 : known.memberCount());
             if (full.isPresent()) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, full.get());
                 return;
@@ -167,13 +167,18 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         QueueRebalancer sharing = known == null ? createRebalancer(key, topic) : known;
         int queueCount = topic.map(TopicView::queueCount).orElse(0);
         BitSet held = new BitSet();
-        asked.ownedQueues().stream()
+        request.ownedQueues().stream()
                 .filter(queue -> queue >= 0 && queue < queueCount)
                 .forEach(held::set);
 
         sharing.poll(
                 new QueueRebalancer.MemberRequest(
-                        asked.member(), user, asked.sequence(), asked.strategy(), held, pollTimeout(context, asked)),
+                        request.member(),
+                        user,
+                        request.sequence(),
+                        request.strategy(),
+                        held,
+                        pollTimeout(context, request)),
                 completion);
         completion.onCancel(() -> runOnTimer(() -> sharing.cancelRequest(completion)));
     }
@@ -183,10 +188,12 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
             return Optional.of("group " + key.group + " has " + MEMBERS_MAX + " consumers in topic " + key.topic
                     + " already, which is the limit: close some");
         }
-        int all = rebalancers.values().stream().mapToInt(QueueRebalancer::size).sum();
-        int free = readersOfAllMax - all;
+        int all = rebalancers.values().stream()
+                .mapToInt(QueueRebalancer::memberCount)
+                .sum();
+        int free = totalMembersMax - all;
         if (free <= 0) {
-            return Optional.of("the broker group has " + readersOfAllMax
+            return Optional.of("the broker group has " + totalMembersMax
                     + " consumers that share topics already, which is the limit: close some");
         }
         // Keep one user from taking all consumer slots. Once half of the slots are used, a user may add a consumer only
@@ -197,7 +204,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                                 .mapToInt(sharing -> sharing.memberCountOf(user))
                                 .sum()
                         >= free) {
-            return Optional.of("user '" + user + "' has used up its share of the " + readersOfAllMax
+            return Optional.of("user '" + user + "' has used up its share of the " + totalMembersMax
                     + " consumers that can share topics in this broker group: close some");
         }
         return Optional.empty();
@@ -213,9 +220,9 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     /** Returns how long the request may wait, so that the response is sent before its deadline. */
-    private Duration pollTimeout(CallContext context, AssignmentRequest asked) {
+    private Duration pollTimeout(CallContext context, AssignmentRequest request) {
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - RESPONSE_MARGIN_NANOS;
-        long askedNanos = asked.waitMax().toNanos();
+        long askedNanos = request.waitMax().toNanos();
         return Duration.ofNanos(Math.max(
                 0, Math.min(leftNanos, Math.min(askedNanos, QueueRebalancer.WAIT_MAX.toNanos()))));
     }
@@ -239,8 +246,9 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         if (leading) {
             Set<Integer> topicIds =
                     topics.all().stream().map(TopicView::topicId).collect(Collectors.toSet());
-            Predicate<String> wasThere =
-                    groups.hasAllSharers.getAsBoolean() ? Set.copyOf(groups.names.get())::contains : any -> true;
+            Predicate<String> wasThere = groups.knowsAllPreviouslyAssignedGroups.getAsBoolean()
+                    ? Set.copyOf(groups.names.get())::contains
+                    : any -> true;
             mayHavePriorOwners = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
             long delayNanos = QueueRebalancer.WAIT_MAX
                     .plus(QueueRebalancer.SESSION_TIMEOUT)

@@ -18,21 +18,21 @@ final class QueueAssignor {
     private QueueAssignor() {}
 
     /**
-     * @param held the queues that each member currently owns; the sets must be disjoint
+     * @param ownedQueues the queues that each member currently owns; the sets must be disjoint
      * @return the queues assigned to each member
      */
-    static Map<String, BitSet> assign(Strategy strategy, int queueCount, SortedMap<String, BitSet> held) {
-        if (held.isEmpty()) {
+    static Map<String, BitSet> assign(Strategy strategy, int queueCount, SortedMap<String, BitSet> ownedQueues) {
+        if (ownedQueues.isEmpty()) {
             return Map.of();
         }
         return switch (strategy) {
-            case EVEN -> roundRobin(queueCount, List.copyOf(held.keySet()));
-            case RANGE -> ranges(queueCount, List.copyOf(held.keySet()));
-            case STICKY -> sticky(queueCount, held);
+            case EVEN -> assignRoundRobin(queueCount, List.copyOf(ownedQueues.keySet()));
+            case RANGE -> assignRanges(queueCount, List.copyOf(ownedQueues.keySet()));
+            case STICKY -> assignSticky(queueCount, ownedQueues);
         };
     }
 
-    private static Map<String, BitSet> roundRobin(int queueCount, List<String> members) {
+    private static Map<String, BitSet> assignRoundRobin(int queueCount, List<String> members) {
         Map<String, BitSet> result = new HashMap<>();
         members.forEach(member -> result.put(member, new BitSet(queueCount)));
         for (int queue = 0; queue < queueCount; queue++) {
@@ -42,7 +42,7 @@ final class QueueAssignor {
         return result;
     }
 
-    private static Map<String, BitSet> ranges(int queueCount, List<String> members) {
+    private static Map<String, BitSet> assignRanges(int queueCount, List<String> members) {
         Map<String, BitSet> result = new HashMap<>();
         int next = 0;
         for (int i = 0; i < members.size(); i++) {
@@ -59,16 +59,16 @@ final class QueueAssignor {
      * Assigns the queues so that as few as possible change owner. If they do not divide evenly, the members that now
      * own the most queues get one extra.
      */
-    private static Map<String, BitSet> sticky(int queueCount, SortedMap<String, BitSet> held) {
-        List<String> members = new ArrayList<>(held.keySet());
+    private static Map<String, BitSet> assignSticky(int queueCount, SortedMap<String, BitSet> ownedQueues) {
+        List<String> members = new ArrayList<>(ownedQueues.keySet());
         // The sort is stable, so ties stay in name order.
-        members.sort(Comparator.comparingInt(member -> -count(held, member)));
+        members.sort(Comparator.comparingInt(member -> -ownedQueueCount(ownedQueues, member)));
         Map<String, BitSet> result = new HashMap<>();
         BitSet free = new BitSet(queueCount);
         free.set(0, queueCount);
         for (int i = 0; i < members.size(); i++) {
             BitSet kept = lowestQueues(
-                    held.getOrDefault(members.get(i), new BitSet()),
+                    ownedQueues.getOrDefault(members.get(i), new BitSet()),
                     free,
                     queueCountFor(queueCount, members.size(), i));
             free.andNot(kept);
@@ -87,8 +87,8 @@ final class QueueAssignor {
         return result;
     }
 
-    private static int count(SortedMap<String, BitSet> held, String member) {
-        return held.getOrDefault(member, new BitSet()).cardinality();
+    private static int ownedQueueCount(SortedMap<String, BitSet> ownedQueues, String member) {
+        return ownedQueues.getOrDefault(member, new BitSet()).cardinality();
     }
 
     /**

@@ -87,7 +87,7 @@ final class QueueRebalancer {
         this.onEmpty = onEmpty;
     }
 
-    int size() {
+    int memberCount() {
         return members.size();
     }
 
@@ -128,9 +128,9 @@ final class QueueRebalancer {
         member.strategy = request.strategy;
         member.possiblyOwnedQueues = possiblyReading;
         if (!planned) {
-            plan();
+            computeTargetAssignment();
         } else if (putDown) {
-            updateAll();
+            notifyChangedAssignments();
         } else {
             respondIfChanged(request.member, member, occupiedQueues());
         }
@@ -148,7 +148,7 @@ final class QueueRebalancer {
         if (members.isEmpty()) {
             onEmpty.run();
         } else {
-            plan();
+            computeTargetAssignment();
         }
     }
 
@@ -168,7 +168,7 @@ final class QueueRebalancer {
     void resize(int queues) {
         if (queueCount != queues) {
             queueCount = queues;
-            plan();
+            computeTargetAssignment();
         }
     }
 
@@ -179,7 +179,7 @@ final class QueueRebalancer {
     void endGracePeriod() {
         if (!ownersKnown) {
             ownersKnown = true;
-            plan();
+            computeTargetAssignment();
         }
     }
 
@@ -199,12 +199,12 @@ final class QueueRebalancer {
      * Computes the target assignment of queues to members. The target stays fixed while queues are handed over, because
      * recomputing it after each handover would move more queues than necessary.
      */
-    private void plan() {
+    private void computeTargetAssignment() {
         SortedMap<String, BitSet> owned = new TreeMap<>();
         members.forEach((name, member) -> owned.put(name, member.possiblyOwnedQueues));
         ownersKnown |= occupiedQueues().nextClearBit(0) >= queueCount;
         targetAssignment = ownersKnown ? QueueAssignor.assign(strategy(), queueCount, owned) : owned;
-        updateAll();
+        notifyChangedAssignments();
     }
 
     /** Returns the members' common strategy, or the sticky strategy while they disagree, as during a rolling change. */
@@ -222,7 +222,7 @@ final class QueueRebalancer {
         return taken;
     }
 
-    private void updateAll() {
+    private void notifyChangedAssignments() {
         BitSet taken = occupiedQueues();
         members.forEach((name, member) -> respondIfChanged(name, member, taken));
     }

@@ -19,7 +19,7 @@ final class DelayedDeliveryPacer {
      * The limit on the bytes of due delayed messages that are being replicated at once, while producers are also
      * sending. It bounds how long a producer's send can wait behind them.
      */
-    static final long SHARED_WINDOW_BYTES = 2 << 20;
+    static final long WINDOW_BYTES_DURING_SENDS = 2 << 20;
 
     /**
      * The longest that the delivery of delayed messages pauses in favor of producers. The limit keeps producers that
@@ -72,7 +72,7 @@ final class DelayedDeliveryPacer {
      */
     long freeBytes(long nowMillis) {
         boolean shared = producersAreActive(nowMillis);
-        long windowBytes = shared ? SHARED_WINDOW_BYTES : WINDOW_BYTES;
+        long windowBytes = shared ? WINDOW_BYTES_DURING_SENDS : WINDOW_BYTES;
         boolean full = inFlightBytes > windowBytes / 2;
         if (full && shared && !draining) {
             draining = true;

@@ -16,7 +16,7 @@ import java.util.function.Function;
  * Decides whether the broker accepts a delayed message or a half message (an uncommitted transactional message). The
  * decision depends on the delivery time, the feature level and how many such messages are already stored.
  *
- * @param clockIsCompared whether this replica has compared its clock with the other replicas, so that a wrong clock would
+ * @param clockSkewChecked whether this replica has compared its clock with the other replicas, so that a wrong clock would
  *     have been detected
  * @param budgetProblem returns the error text if a topic has no room for more such messages
  */
@@ -24,7 +24,7 @@ public record DelayedMessageAdmission(
         String brokerGroup,
         FeatureLevel features,
         PendingMessageTable pendingTable,
-        BooleanSupplier clockIsCompared,
+        BooleanSupplier clockSkewChecked,
         Function<TopicView, Optional<String>> budgetProblem) {
 
     static final Duration DELAY_MAX = Duration.ofDays(366);
@@ -35,7 +35,7 @@ public record DelayedMessageAdmission(
     }
 
     /** Returns whether all replicas support batches of FIFO messages, which carry a message group (an ordering key). */
-    public boolean mayOrderInBatches() {
+    public boolean supportsFifoBatches() {
         return features.isOn(Feature.BATCH_VERSION_2);
     }
 
@@ -52,7 +52,7 @@ public record DelayedMessageAdmission(
     public boolean isDelayed(PendingReleaseCondition condition, long nowMillis) {
         return !(condition instanceof PendingReleaseCondition.Time time)
                 || time.millis() > nowMillis
-                || !clockIsCompared.getAsBoolean();
+                || !clockSkewChecked.getAsBoolean();
     }
 
     /** Returns an error if the topic has no room for more delayed and transactional messages. */
@@ -61,7 +61,7 @@ public record DelayedMessageAdmission(
     }
 
     /** Returns an error if the delivery time is invalid, or the feature level allows no such messages. */
-    public Optional<BrokerError> problem(PendingReleaseCondition condition, long nowMillis) {
+    public Optional<BrokerError> admissionError(PendingReleaseCondition condition, long nowMillis) {
         return condition instanceof PendingReleaseCondition.Time time
                         && time.millis() > nowMillis + DELAY_MAX.toMillis()
                 ? Optional.of(new BrokerError(

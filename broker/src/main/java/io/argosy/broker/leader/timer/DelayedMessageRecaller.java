@@ -33,7 +33,7 @@ public record DelayedMessageRecaller(
         topicAccess.requirePublish(caller, known.topicId());
         long ticket = delays.pendingTable()
                 .tickets()
-                .fromClient(known.ticket())
+                .fromClientTicket(known.ticket())
                 .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.NOT_RESTORED_TEXT));
         CancelPendingMessage command = new CancelPendingMessage(clock.millis(), ticket, known.topicId());
         proposer.propose(command, CancelResult.class, outcome -> {

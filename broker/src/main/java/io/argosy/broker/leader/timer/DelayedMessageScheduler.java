@@ -35,9 +35,9 @@ public final class DelayedMessageScheduler implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(DelayedMessageScheduler.class);
 
-    private static final int SCAN_MAX = 8192;
+    private static final int SCAN_MESSAGES_MAX = 8192;
     /** The minimum scan size, because the due messages may be much smaller than the average that sizes a scan. */
-    private static final int SCAN_MIN = 256;
+    private static final int SCAN_MESSAGES_MIN = 256;
 
     private static final long RETRY_MILLIS = 100;
     /** How often a new leader postpones deliveries until its clock is compared with the others: 2 s in total. */
@@ -53,7 +53,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private final PendingMessageReader pendingReader;
     private final FeatureLevel features;
     private final InstantSource clock;
-    private final BooleanSupplier clockIsCompared;
+    private final BooleanSupplier clockSkewChecked;
     private final ScheduledTaskThread timer;
 
     // The following fields are accessed only on the timer thread.
@@ -76,7 +76,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     /**
      * Creates the scheduler and starts the first scan for due messages.
      *
-     * @param clockIsCompared whether this replica has compared its clock with the other replicas, so that a wrong clock
+     * @param clockSkewChecked whether this replica has compared its clock with the other replicas, so that a wrong clock
      *     would have been detected
      * @param sendCount a counter of send requests; a backlog of due messages is delivered more slowly while producers
      *     send
@@ -88,7 +88,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             PendingMessageReader pendingReader,
             FeatureLevel features,
             InstantSource clock,
-            BooleanSupplier clockIsCompared,
+            BooleanSupplier clockSkewChecked,
             LongSupplier sendCount,
             ScheduledTaskThread timer) {
         this.proposer = proposer;
@@ -97,7 +97,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         this.pendingReader = pendingReader;
         this.features = features;
         this.clock = clock;
-        this.clockIsCompared = clockIsCompared;
+        this.clockSkewChecked = clockSkewChecked;
         this.pacer = new DelayedDeliveryPacer(sendCount);
         this.timer = timer;
         pendingTable.onScheduled(earliest -> execute(() -> onStored(earliest)));
@@ -131,13 +131,13 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     private void onStored(long earliestMillis) {
-        rewindTo(new DueTicket(earliestMillis, 0));
+        rewindScanTo(new DueTicket(earliestMillis, 0));
         if (leading) {
             wakeAt(earliestMillis);
         }
     }
 
-    private void rewindTo(DueTicket earlier) {
+    private void rewindScanTo(DueTicket earlier) {
         if (earlier.compareTo(scanStart) < 0) {
             scanStart = earlier;
         }
@@ -154,7 +154,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         if (!leading) {
             return;
         }
-        if (clockChecksLeft > 0 && !clockIsCompared.getAsBoolean()) {
+        if (clockChecksLeft > 0 && !clockSkewChecked.getAsBoolean()) {
             clockChecksLeft--;
             wakeAt(clock.millis() + RETRY_MILLIS);
             return;
@@ -201,7 +201,9 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private long messagesThatFit(long freeBytes) {
         PendingMessageTable.Totals totals = pendingTable.totals();
         long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
-        return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.costBytes(1, averageBytes)));
+        return Math.max(
+                SCAN_MESSAGES_MIN,
+                Math.min(SCAN_MESSAGES_MAX, freeBytes / DelayedDeliveryPacer.costBytes(1, averageBytes)));
     }
 
     /** Proposes to enqueue about {@code freeBytes} of due messages. Returns the first that did not fit. */
@@ -261,12 +263,12 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private void scheduleRewind() {
         if (firstUnreadable.isPresent() && !rewindScheduled) {
             rewindScheduled = true;
-            var unused = timer.after(RESCAN_MILLIS, () -> runSafely(this::rewind));
+            var unused = timer.scheduleAfter(RESCAN_MILLIS, () -> runSafely(this::rewindScan));
         }
     }
 
-    private void rewind() {
-        firstUnreadable.ifPresent(this::rewindTo);
+    private void rewindScan() {
+        firstUnreadable.ifPresent(this::rewindScanTo);
         firstUnreadable = Optional.empty();
         rewindScheduled = false;
         scan();
@@ -303,7 +305,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             return;
         }
         lastProposalRejected = true;
-        about.forEach(this::rewindTo);
+        about.forEach(this::rewindScanTo);
         wakeAt(clock.millis() + RETRY_MILLIS);
     }
 
@@ -313,7 +315,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         }
         cancelWakeUp.run();
         wakeUpMillis = millis;
-        cancelWakeUp = timer.after(
+        cancelWakeUp = timer.scheduleAfter(
                 Math.max(0, millis - clock.millis()),
                 () -> runSafely(() -> {
                     wakeUpMillis = Long.MAX_VALUE;

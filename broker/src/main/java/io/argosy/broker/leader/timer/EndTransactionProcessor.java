@@ -105,9 +105,9 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
     private static Optional<BrokerError> error(EndResult ended) {
         return switch (ended) {
             case DONE -> Optional.empty();
-            case OPPOSITE -> invalidIdError("the transaction has already ended with the opposite outcome");
+            case CONFLICTING_OUTCOME -> invalidIdError("the transaction has already ended with the opposite outcome");
             case UNKNOWN_TRANSACTION -> invalidIdError("the transaction ended long ago, or never began");
-            case ELSEWHERE -> invalidIdError("the transaction belongs to another broker group");
+            case OTHER_BROKER_GROUP -> invalidIdError("the transaction belongs to another broker group");
             case UNREADABLE ->
                 Optional.of(BrokerError.retryLater("the leader cannot read the half message now; try again"));
             case BUSY, NOT_LEADER, OUTCOME_UNKNOWN ->

@@ -14,7 +14,7 @@ import java.util.Optional;
 final class PendingMessageBodyReader {
 
     private final PendingMessageReader pendingReader;
-    private final Map<Long, UnreadableException> failed = new LinkedHashMap<>();
+    private final Map<Long, UnreadableException> readFailures = new LinkedHashMap<>();
 
     PendingMessageBodyReader(PendingMessageReader pendingReader) {
         this.pendingReader = pendingReader;
@@ -25,24 +25,24 @@ final class PendingMessageBodyReader {
      * failed.
      */
     Optional<PendingMessage> withBody(PendingMessage message) {
-        UnreadableException before = failed.get(message.logIndex());
-        if (before != null && message.isInLog()) {
+        UnreadableException before = readFailures.get(message.logIndex());
+        if (before != null && message.isPayloadInLog()) {
             throw before;
         }
         try {
-            return pendingReader.withBytes(message);
+            return pendingReader.loadPayload(message);
         } catch (UnreadableException e) {
-            failed.put(message.logIndex(), e);
+            readFailures.put(message.logIndex(), e);
             throw e;
         }
     }
 
-    int failedEntries() {
-        return failed.size();
+    int unreadableEntryCount() {
+        return readFailures.size();
     }
 
     /** Returns the text of the first read failure, for logging. */
     Optional<String> failure() {
-        return failed.values().stream().findFirst().map(e -> String.valueOf(e.getMessage()));
+        return readFailures.values().stream().findFirst().map(e -> String.valueOf(e.getMessage()));
     }
 }

@@ -14,7 +14,7 @@ public interface ScheduledTaskThread extends AutoCloseable {
     void execute(Runnable task);
 
     /** Schedules a task, and returns an action that cancels the task unless it has started. */
-    Runnable after(long millis, Runnable task);
+    Runnable scheduleAfter(long millis, Runnable task);
 
     @Override
     void close();
@@ -24,11 +24,11 @@ public interface ScheduledTaskThread extends AutoCloseable {
         return new ScheduledTaskThread() {
             @Override
             public void execute(Runnable task) {
-                after(0, task);
+                scheduleAfter(0, task);
             }
 
             @Override
-            public Runnable after(long millis, Runnable task) {
+            public Runnable scheduleAfter(long millis, Runnable task) {
                 try {
                     Future<?> future = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
                     return () -> future.cancel(false);

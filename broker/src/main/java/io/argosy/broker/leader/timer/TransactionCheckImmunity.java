@@ -22,16 +22,16 @@ final class TransactionCheckImmunity {
      */
     static long millisOf(EditableMessage half) {
         long millis = half.transactionRecoveryDuration()
-                .map(asked -> millis(asked.getSeconds()) + asked.getNanos() / 1_000_000)
-                .orElseGet(() -> millis(seconds(half.property(PROPERTY, "0"))));
+                .map(asked -> toMillis(asked.getSeconds()) + asked.getNanos() / 1_000_000)
+                .orElseGet(() -> toMillis(parseSeconds(half.property(PROPERTY, "0"))));
         return Math.max(TransactionCheckScheduler.FIRST_CHECK_MILLIS, millis);
     }
 
-    private static long millis(long seconds) {
+    private static long toMillis(long seconds) {
         return TimeUnit.SECONDS.toMillis(Math.max(0, Math.min(SECONDS_MAX, seconds)));
     }
 
-    private static long seconds(String text) {
+    private static long parseSeconds(String text) {
         try {
             return Long.parseLong(text.strip());
         } catch (NumberFormatException e) {

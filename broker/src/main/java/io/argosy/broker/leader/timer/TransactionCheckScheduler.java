@@ -118,7 +118,7 @@ public final class TransactionCheckScheduler
      * Returns whether an open transaction is old enough to have had all its status checks. Its producer is not asked
      * again, so an operator should inspect it.
      */
-    public static boolean isParked(long ageMillis) {
+    public static boolean hasExhaustedChecks(long ageMillis) {
         return ageMillis > FIRST_CHECK_MILLIS + CHECKS_MAX * INTERVAL_MILLIS;
     }
 
@@ -141,7 +141,7 @@ public final class TransactionCheckScheduler
             nextMillis = Math.max(
                     nextMillis,
                     pendingReader
-                            .withBytes(half)
+                            .loadPayload(half)
                             .map(TransactionCheckScheduler::firstCheckMillis)
                             .orElse(0L));
         } catch (PendingMessageReader.UnreadableException e) {
@@ -223,7 +223,7 @@ public final class TransactionCheckScheduler
                 whole = reads.withBody(half).filter(PendingMessage::isPending);
             } catch (PendingMessageReader.UnreadableException e) {
                 // The message is unreadable, so no status check is sent or counted. The check is offered again later.
-                return reads.failedEntries() < RESPONSE_CHECKS_MAX;
+                return reads.unreadableEntryCount() < RESPONSE_CHECKS_MAX;
             }
             long firstMillis =
                     whole.map(TransactionCheckScheduler::firstCheckMillis).orElse(0L);
@@ -231,7 +231,7 @@ public final class TransactionCheckScheduler
                 tracker.postpone(half.ticket(), firstMillis);
                 return true;
             }
-            Optional<ProducerQuestion> question = whole.flatMap(this::statusCheck);
+            Optional<ProducerQuestion> question = whole.flatMap(this::buildCheckRequest);
             if (question.isEmpty()) {
                 // Count this status check as sent, so that a transaction whose message cannot be parsed is not retried
                 // forever.
@@ -248,7 +248,7 @@ public final class TransactionCheckScheduler
                         reason -> log.warn("cannot send transaction status checks to producers now reason={}", reason));
     }
 
-    private Optional<ProducerQuestion> statusCheck(PendingMessage half) {
+    private Optional<ProducerQuestion> buildCheckRequest(PendingMessage half) {
         Optional<TopicView> topic = topics.topic(half.topicId());
         if (topic.isEmpty()) {
             return Optional.empty();
@@ -258,13 +258,13 @@ public final class TransactionCheckScheduler
             DeliveryMetadata metadata = new DeliveryMetadata(
                     "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
             EditableMessage message = EditableMessage.parse(
-                            encoder.message(half.bytes(), metadata).asReadOnlyByteBuffer())
+                            encoder.encodeMessage(half.bytes(), metadata).asReadOnlyByteBuffer())
                     .putProperty(CHECK_COUNT_PROPERTY, Integer.toString(checkCount(half) + 1));
             RecallHandle id = new RecallHandle(
                     brokerGroup,
                     half.topicId(),
                     new PendingReleaseCondition.Commit(),
-                    pendingTable.tickets().toClient(half.ticket()),
+                    pendingTable.tickets().toClientTicket(half.ticket()),
                     message.id());
             ByteBuffer command = checkEncoder.encode(message.serialize(), id.encode());
             return Optional.of(ProducerQuestion.newBuilder()

@@ -26,14 +26,14 @@ import java.util.function.Predicate;
 final class TransactionCheckTracker {
 
     /** The estimated heap size of one tracked transaction. */
-    static final int TRANSACTION_BYTES = 256;
+    static final int BYTES_PER_TRANSACTION = 256;
 
     /**
      * A producer may ask to postpone the first status check of a transaction. This is the maximum number of such
      * transactions per topic that are tracked in memory. Further ones stay only in the state store, which leaves memory
      * for other topics.
      */
-    static final int IMMUNE_MAX = 2000;
+    static final int IMMUNE_TRANSACTIONS_MAX = 2000;
 
     /** If a topic has had no connected producer for this long, its open transactions may be evicted from memory. */
     private static final long NO_PRODUCER_EXPIRY_MILLIS = TimeUnit.MINUTES.toMillis(1);
@@ -108,7 +108,7 @@ final class TransactionCheckTracker {
     }
 
     void clear() {
-        openByTicket.values().forEach(open -> open.account.release(TRANSACTION_BYTES));
+        openByTicket.values().forEach(open -> open.account.release(BYTES_PER_TRANSACTION));
         openByTicket.clear();
         topics.clear();
     }
@@ -131,7 +131,7 @@ final class TransactionCheckTracker {
             wanted.put(topicId, topic);
         }
         Map<Integer, Topic> withRoom = new HashMap<>(wanted);
-        withRoom.values().removeIf(topic -> topic.immuneCount >= IMMUNE_MAX);
+        withRoom.values().removeIf(topic -> topic.immuneCount >= IMMUNE_TRANSACTIONS_MAX);
         boolean more;
         int topicsBefore;
         do {
@@ -179,7 +179,7 @@ final class TransactionCheckTracker {
                 more[0] = taker.test(half.get());
             }
             end[0] = new DueTicket(due.millis(), due.ticket() + 1);
-            boolean topicIsFull = topic != null && topic.immuneCount >= IMMUNE_MAX;
+            boolean topicIsFull = topic != null && topic.immuneCount >= IMMUNE_TRANSACTIONS_MAX;
             return more[0] && !topicIsFull && clock.millis() - nowMillis < SCAN_MILLIS_MAX;
         });
         for (Topic topic : wanted.values()) {
@@ -194,7 +194,7 @@ final class TransactionCheckTracker {
     }
 
     private boolean reserveMemory(LeaderMemoryBudget.Account share, long nowMillis) {
-        if (share.tryReserve(TRANSACTION_BYTES)) {
+        if (share.tryReserve(BYTES_PER_TRANSACTION)) {
             return true;
         }
         topics.values().removeIf(topic -> {
@@ -204,7 +204,7 @@ final class TransactionCheckTracker {
             }
             return unwanted;
         });
-        return share.tryReserve(TRANSACTION_BYTES);
+        return share.tryReserve(BYTES_PER_TRANSACTION);
     }
 
     /**
@@ -297,6 +297,6 @@ final class TransactionCheckTracker {
         setImmunity(open, 0);
         open.topic.queue.remove(open);
         openByTicket.remove(open.ticket);
-        open.account.release(TRANSACTION_BYTES);
+        open.account.release(BYTES_PER_TRANSACTION);
     }
 }

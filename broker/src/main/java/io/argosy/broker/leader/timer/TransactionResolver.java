@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
 public final class TransactionResolver {
 
     private static final int ROUNDS_MAX = 4;
-    private static final int ROUND_ENDS_MAX = 1024;
+    private static final int DECISIONS_PER_ROUND_MAX = 1024;
     /** Further commits and rollbacks are rejected, which happens while the log or the state machine is stalled. */
-    private static final int QUEUED_MAX = 100_000;
+    private static final int QUEUED_DECISIONS_MAX = 100_000;
 
     private static final Logger log = LoggerFactory.getLogger(TransactionResolver.class);
 
@@ -52,10 +52,10 @@ public final class TransactionResolver {
     public enum EndResult {
         DONE,
         /** A commit was requested for a transaction that is already rolled back, or the reverse. */
-        OPPOSITE,
+        CONFLICTING_OUTCOME,
         UNKNOWN_TRANSACTION,
         /** The transaction belongs to another broker group. */
-        ELSEWHERE,
+        OTHER_BROKER_GROUP,
         BUSY,
         /** This leader currently cannot read the transaction's message from its log. */
         UNREADABLE,
@@ -99,17 +99,17 @@ public final class TransactionResolver {
         // Reject a transaction ID from another broker group. Each broker group numbers its own transactions, so the ID
         // could match an unrelated transaction here.
         if (!id.brokerGroup().equals(brokerGroup)) {
-            callback.accept(EndResult.ELSEWHERE);
+            callback.accept(EndResult.OTHER_BROKER_GROUP);
             return;
         }
-        OptionalLong ticket = pendingTable.tickets().fromClient(id.ticket());
+        OptionalLong ticket = pendingTable.tickets().fromClientTicket(id.ticket());
         if (ticket.isEmpty()) {
             callback.accept(EndResult.UNKNOWN_TRANSACTION);
             return;
         }
         boolean full;
         synchronized (this) {
-            full = queuedDecisions.size() == QUEUED_MAX;
+            full = queuedDecisions.size() == QUEUED_DECISIONS_MAX;
             if (!full) {
                 queuedDecisions.add(
                         new QueuedDecision(new Decision(id.topicId(), ticket.getAsLong(), commit), callback));
@@ -151,9 +151,9 @@ public final class TransactionResolver {
 
     /** Tries to commit a producer's batch with one log entry, and otherwise commits each transaction separately. */
     private void commitWholeBatch(TicketRange run, ObjIntConsumer<EndResult> response, Runnable singly) {
-        OptionalLong firstTicket = pendingTable.tickets().fromClient(run.firstTicket());
+        OptionalLong firstTicket = pendingTable.tickets().fromClientTicket(run.firstTicket());
         Optional<CompactBatch> batch =
-                firstTicket.isPresent() ? wholeBatch(run, firstTicket.getAsLong()) : Optional.empty();
+                firstTicket.isPresent() ? findHalfMessageBatch(run, firstTicket.getAsLong()) : Optional.empty();
         if (batch.isEmpty()) {
             singly.run();
             return;
@@ -172,15 +172,15 @@ public final class TransactionResolver {
                 }));
     }
 
-    private Optional<CompactBatch> wholeBatch(TicketRange run, long firstTicket) {
+    private Optional<CompactBatch> findHalfMessageBatch(TicketRange run, long firstTicket) {
         try {
             return pendingTable
                     .find(firstTicket)
                     .filter(first -> first.state() == PendingMessage.State.HALF
                             && first.topicId() == run.topicId()
-                            && first.isInLog()
+                            && first.isPayloadInLog()
                             && first.ticket() == PendingMessage.ticket(first.logIndex(), 0))
-                    .flatMap(first -> pendingReader.batch(first.logIndex()).compact())
+                    .flatMap(first -> pendingReader.batch(first.logIndex()).asCompactBatch())
                     .filter(batch -> batch.count() == run.count());
         } catch (RuntimeException e) {
             // Fall back to ending each transaction separately. That succeeds if retention has moved the messages to the
@@ -193,7 +193,7 @@ public final class TransactionResolver {
     private void runRound() {
         Map<Decision, List<Consumer<EndResult>>> ends = new LinkedHashMap<>();
         synchronized (this) {
-            while (!queuedDecisions.isEmpty() && ends.size() < ROUND_ENDS_MAX) {
+            while (!queuedDecisions.isEmpty() && ends.size() < DECISIONS_PER_ROUND_MAX) {
                 QueuedDecision end = queuedDecisions.remove();
                 ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.callback);
             }
@@ -341,6 +341,6 @@ public final class TransactionResolver {
             return EndResult.UNKNOWN_TRANSACTION;
         }
         boolean committed = found.get().state() == PendingMessage.State.COMMITTED;
-        return committed == commit ? EndResult.DONE : EndResult.OPPOSITE;
+        return committed == commit ? EndResult.DONE : EndResult.CONFLICTING_OUTCOME;
     }
 }

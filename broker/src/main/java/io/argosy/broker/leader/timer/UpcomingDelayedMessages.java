@@ -44,7 +44,7 @@ public record UpcomingDelayedMessages<T>(List<T> messages, OptionalLong scanEndM
             }
             pendingTable
                     .find(due.ticket())
-                    .filter(message -> message.state() == PendingMessage.State.WAITS)
+                    .filter(message -> message.state() == PendingMessage.State.DELAYED)
                     .filter(wanted)
                     .map(told)
                     .ifPresent(found::add);

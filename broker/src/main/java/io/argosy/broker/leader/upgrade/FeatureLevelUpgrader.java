@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * entry. An unresponsive replica blocks the upgrade until it responds or is removed. A new leader restarts the ten
  * minutes.
  *
- * <p>Only one thread may call {@link #check}. The other methods are callable from any thread.
+ * <p>Only one thread may call {@link #pollAndUpgradeIfDue}. The other methods are callable from any thread.
  */
 public final class FeatureLevelUpgrader {
 
@@ -63,7 +63,7 @@ public final class FeatureLevelUpgrader {
     private final CommandProposer proposer;
     private final FeatureLevel level;
     private final FeatureLevelHold hold;
-    private final BooleanSupplier inUse;
+    private final BooleanSupplier brokerGroupHasData;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
 
@@ -86,7 +86,7 @@ public final class FeatureLevelUpgrader {
     private long lastPollNanos;
     private Optional<Members> polledMembers = Optional.empty();
     /** For each feature level, the time since which all members have continuously reported that they support it. */
-    private final Map<Integer, Long> steadySinceNanos = new TreeMap<>();
+    private final Map<Integer, Long> supportedSinceNanosByLevel = new TreeMap<>();
 
     /** The result of an operator's request to raise the level. */
     public sealed interface Outcome {
@@ -140,7 +140,7 @@ public final class FeatureLevelUpgrader {
     /**
      * Creates the upgrader.
      *
-     * @param inUse whether the broker group has data, so that a software rollback must remain possible; if not, the
+     * @param brokerGroupHasData whether the broker group has data, so that a software rollback must remain possible; if not, the
      *     feature level rises immediately
      */
     public FeatureLevelUpgrader(
@@ -148,14 +148,14 @@ public final class FeatureLevelUpgrader {
             CommandProposer proposer,
             FeatureLevel level,
             FeatureLevelHold hold,
-            BooleanSupplier inUse,
+            BooleanSupplier brokerGroupHasData,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.raft = raft;
         this.proposer = proposer;
         this.level = level;
         this.hold = hold;
-        this.inUse = inUse;
+        this.brokerGroupHasData = brokerGroupHasData;
         this.clock = clock;
         this.nanoClock = nanoClock;
         this.lastPollNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
@@ -168,7 +168,7 @@ public final class FeatureLevelUpgrader {
 
     /**
      * Raises the feature level without the usual ten-minute wait, if all members support a higher one. A later
-     * {@link #check} completes the future.
+     * {@link #pollAndUpgradeIfDue} completes the future.
      */
     public CompletableFuture<Outcome> raiseNow() {
         CompletableFuture<Outcome> wish = new CompletableFuture<>();
@@ -199,14 +199,14 @@ public final class FeatureLevelUpgrader {
      *
      * @param ask requests the feature level of another member
      */
-    public void check(Function<ReplicaId, CompletableFuture<Integer>> ask) {
+    public void pollAndUpgradeIfDue(Function<ReplicaId, CompletableFuture<Integer>> ask) {
         RaftStatus status = raft.status();
         Optional<Members> members = status.isLeader()
                 ? status.membership().map(membership -> new Members(status.term(), membership))
                 : Optional.empty();
         if (!members.equals(polledMembers)) {
             polledMembers = members;
-            steadySinceNanos.clear();
+            supportedSinceNanosByLevel.clear();
             round = Optional.empty();
             timeUntilUpgrade = Optional.empty();
         }
@@ -221,21 +221,21 @@ public final class FeatureLevelUpgrader {
         }
         long now = nanoClock.getAsLong();
         if (round.isEmpty()
-                && (!requests.isEmpty() || now - lastPollNanos >= interval().toNanos())) {
+                && (!requests.isEmpty() || now - lastPollNanos >= pollInterval().toNanos())) {
             lastPollNanos = now;
             round = Optional.of(startPoll(members.get(), status, now, ask));
         }
         if (round.isPresent() && round.get().isTimedOut(now)) {
-            PollRound over = round.get();
+            PollRound finishedRound = round.get();
             round = Optional.empty();
             if (proposedLevel <= level.current()) {
-                count(over, status, now);
+                evaluatePollRound(finishedRound, status, now);
             }
         }
     }
 
-    private Duration interval() {
-        return inUse.getAsBoolean() ? POLL_INTERVAL : INITIAL_POLL_INTERVAL;
+    private Duration pollInterval() {
+        return brokerGroupHasData.getAsBoolean() ? POLL_INTERVAL : INITIAL_POLL_INTERVAL;
     }
 
     private PollRound startPoll(
@@ -249,18 +249,18 @@ public final class FeatureLevelUpgrader {
         return new PollRound(status.lastIndex(), now, responses);
     }
 
-    private void count(PollRound over, RaftStatus status, long now) {
-        int common = over.commonLevel();
+    private void evaluatePollRound(PollRound finishedRound, RaftStatus status, long now) {
+        int common = finishedRound.commonLevel();
         OptionalInt next = OptionalInt.empty();
-        boolean atOnce = !requests.isEmpty() || !inUse.getAsBoolean();
+        boolean atOnce = !requests.isEmpty() || !brokerGroupHasData.getAsBoolean();
         timeUntilUpgrade = Optional.empty();
         for (int higher = level.current() + 1; higher <= Feature.LEVEL_SUPPORTED; higher++) {
             if (higher > common) {
-                steadySinceNanos.remove(higher);
+                supportedSinceNanosByLevel.remove(higher);
                 continue;
             }
-            steadySinceNanos.putIfAbsent(higher, over.startNanos());
-            long leftNanos = STABLE_PERIOD.toNanos() - (now - steadySinceNanos.getOrDefault(higher, now));
+            supportedSinceNanosByLevel.putIfAbsent(higher, finishedRound.startNanos());
+            long leftNanos = STABLE_PERIOD.toNanos() - (now - supportedSinceNanosByLevel.getOrDefault(higher, now));
             if (atOnce || leftNanos <= 0) {
                 next = OptionalInt.of(higher);
             } else if (timeUntilUpgrade.isEmpty()) {
@@ -269,14 +269,14 @@ public final class FeatureLevelUpgrader {
         }
         // Raise the feature level only if the log is committed up to where it ended when the members were polled.
         // Otherwise an uncommitted membership change could add a replica whose level is unknown.
-        if (next.isPresent() && status.commitIndex() >= over.lastIndex()) {
-            raise(next.getAsInt());
+        if (next.isPresent() && status.commitIndex() >= finishedRound.lastIndex()) {
+            raiseLevel(next.getAsInt());
         } else if (next.isEmpty()) {
-            completeRequests(new Outcome.Blocked(blockedReason(over)));
+            completeRequests(new Outcome.Blocked(blockedReason(finishedRound)));
         }
     }
 
-    private void raise(int next) {
+    private void raiseLevel(int next) {
         proposedLevel = next;
         if (joiningReplicas.get() > 0) {
             proposedLevel = 0; // Retry at the next check.
@@ -296,10 +296,10 @@ public final class FeatureLevelUpgrader {
         });
     }
 
-    private String blockedReason(PollRound over) {
+    private String blockedReason(PollRound finishedRound) {
         List<String> reasons = new ArrayList<>();
-        over.responses().forEach((member, response) -> {
-            OptionalInt known = over.levelOf(member);
+        finishedRound.responses().forEach((member, response) -> {
+            OptionalInt known = finishedRound.levelOf(member);
             if (known.isEmpty()) {
                 reasons.add("replica " + member
                         + " does not respond: start it, or remove it from the group with 'argosy raft remove --replica "

@@ -6,14 +6,14 @@ import java.nio.ByteBuffer;
 /** A Bloom filter of 64-bit hashes, with a false positive rate of one in several hundred. */
 final class BloomFilter {
 
-    private static final int BITS_PER_MARK = 12;
+    private static final int BITS_PER_ELEMENT = 12;
     private static final int PROBES = 8;
 
     private BloomFilter() {}
 
     /** Builds a filter from the first {@code count} hashes in {@code marks}, which may contain duplicates. */
     static ByteBuffer of(long[] marks, int count) {
-        ByteBuffer bits = ByteBuffer.allocate(Math.max(8, (count * BITS_PER_MARK + 7) / 8));
+        ByteBuffer bits = ByteBuffer.allocate(Math.max(8, (count * BITS_PER_ELEMENT + 7) / 8));
         long size = bits.capacity() * 8L;
         for (int i = 0; i < count; i++) {
             long step = BytesHash.mix(marks[i]) | 1;
@@ -35,11 +35,11 @@ final class BloomFilter {
      *
      * @param bits a filter built by {@link #of}, from the buffer's position to its limit
      */
-    static boolean mightContain(ByteBuffer bits, long mark) {
+    static boolean mightContain(ByteBuffer bits, long hash) {
         long size = bits.remaining() * 8L;
-        long step = BytesHash.mix(mark) | 1;
+        long step = BytesHash.mix(hash) | 1;
         for (int probe = 0; probe < PROBES; probe++) {
-            long bit = Long.remainderUnsigned(mark + probe * step, size);
+            long bit = Long.remainderUnsigned(hash + probe * step, size);
             if ((bits.get(bits.position() + (int) (bit >>> 3)) & 1 << (bit & 7)) == 0) {
                 return false;
             }

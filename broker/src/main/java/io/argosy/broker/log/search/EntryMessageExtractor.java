@@ -51,7 +51,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
         int position = batch.messagesPosition();
         int ordinal = 0;
         for (ConditionalEnqueue.QueueTarget target : places) {
-            for (int left = target.count(); left > 0; left--) {
+            for (int left = target.messageCount(); left > 0; left--) {
                 int length = batch.messageLength(ordinal);
                 if (matcher.matches(bytes, position, length, target.topicId())) {
                     conditions = conditions == null ? messages.releaseConditions() : conditions;

@@ -16,11 +16,11 @@ record IndexedLogRange(
     /**
      * The location of a Bloom filter in a file of the search index.
      *
-     * @param file the number in the file's name
+     * @param fileNumber the number in the file's name
      * @param position the byte position of the filter. In the file, the filter is followed by the commit times of the
      *     log entries that it covers
      * @param keysByTopic whether the filter has the old format, in which the hash of a message key depends on the topic
      */
     record FilterLocation(
-            long file, long position, int filterBytes, int commitTimesBytes, int crc, boolean keysByTopic) {}
+            long fileNumber, long position, int filterBytes, int commitTimesBytes, int crc, boolean keysByTopic) {}
 }

@@ -67,16 +67,17 @@ final class IndexedLogScanner {
 
     /**
      * Visits the log entries in [from, to] in order, skipping each log range whose Bloom filter fails the test
-     * {@code sieve}.
+     * {@code bloomFilterTest}.
      *
      * @return the index at which to resume if the search reached its time or byte limit; empty if the scan finished or
      *     the visitor stopped it
      */
-    Optional<Long> entries(long from, long to, Predicate<FilterData> sieve, Predicate<LogEntry> visitor) {
+    Optional<Long> visitEntries(
+            long from, long to, Predicate<FilterData> bloomFilterTest, Predicate<LogEntry> visitor) {
         long at = from;
         while (at <= to) {
             ScanRange span = rangeFrom(at, to);
-            if (mightContain(span, sieve) && !visit(span, span.toIndex, visitor)) {
+            if (mightContain(span, bloomFilterTest) && !visit(span, span.toIndex, visitor)) {
                 return Optional.empty();
             }
             at = span.toIndex + 1;
@@ -93,7 +94,7 @@ final class IndexedLogScanner {
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the search reached its time or byte limit
      */
-    Optional<SearchPosition> messages(
+    Optional<SearchPosition> visitMessages(
             EntryMessageExtractor messages,
             SearchMatcher matcher,
             SearchPosition from,
@@ -111,7 +112,7 @@ final class IndexedLogScanner {
             SearchPosition to,
             Predicate<MessageLogOccurrence> visitor) {
         boolean[] enough = {false};
-        return entries(from.logIndex(), to.logIndex(), matcher::mightMatch, entry -> {
+        return visitEntries(from.logIndex(), to.logIndex(), matcher::mightMatch, entry -> {
                     messages.find(entry, matcher, occurrence -> {
                         if (!enough[0]
                                 && occurrence.position().compareTo(from) > 0
@@ -137,8 +138,8 @@ final class IndexedLogScanner {
             boolean more = mightContain(span, matcher::mightMatch);
             while (more) {
                 NewestMatches newest = newestMatches(messages, matcher, span, to, below);
-                while (!newest.buffered.isEmpty()) {
-                    MessageLogOccurrence next = newest.buffered.removeLast();
+                while (!newest.bufferedMatches.isEmpty()) {
+                    MessageLogOccurrence next = newest.bufferedMatches.removeLast();
                     below = next.position();
                     if (!visitor.test(next)) {
                         return Optional.empty();
@@ -162,16 +163,17 @@ final class IndexedLogScanner {
      * least one message.
      */
     private static final class NewestMatches {
-        final Deque<MessageLogOccurrence> buffered = new ArrayDeque<>();
+        final Deque<MessageLogOccurrence> bufferedMatches = new ArrayDeque<>();
         long bytes;
         /** Whether older matching messages were dropped because this buffer was full. */
         boolean overflowed;
 
         void add(MessageLogOccurrence next) {
-            buffered.addLast(next);
+            bufferedMatches.addLast(next);
             bytes += next.bytes().remaining();
-            while (buffered.size() > BUFFERED_MAX || (bytes > BUFFERED_BYTES_MAX && buffered.size() > 1)) {
-                bytes -= buffered.removeFirst().bytes().remaining();
+            while (bufferedMatches.size() > BUFFERED_MAX
+                    || (bytes > BUFFERED_BYTES_MAX && bufferedMatches.size() > 1)) {
+                bytes -= bufferedMatches.removeFirst().bytes().remaining();
                 overflowed = true;
             }
         }
@@ -225,10 +227,10 @@ final class IndexedLogScanner {
                 part == null ? begin : Math.max(begin, part.getValue().toIndex() + 1), at, Optional.empty());
     }
 
-    private boolean mightContain(ScanRange span, Predicate<FilterData> sieve) {
+    private boolean mightContain(ScanRange span, Predicate<FilterData> bloomFilterTest) {
         return span.indexedRange
                 .flatMap(index.files()::readFilter)
-                .map(sieve::test)
+                .map(bloomFilterTest::test)
                 .orElse(true);
     }
 }

@@ -56,7 +56,7 @@ public final class LogIndexer implements AutoCloseable {
     private final InstantSource clock;
     private final SearchIndexFiles files;
     private final long rangeBytes;
-    private final LongPredicate isBusyAfter;
+    private final LongPredicate isWriteRateHigh;
     private final Thread thread;
     private final LogIndexCommitTimes commitTimes = new LogIndexCommitTimes();
     private volatile boolean closed;
@@ -64,11 +64,11 @@ public final class LogIndexer implements AutoCloseable {
     // The log range that is being indexed. Confined to the indexer thread.
     private long rangeStartIndex = 1;
     private long nextIndex = 1;
-    private long bytes;
+    private long currentRangeBytes;
     private long firstMillis;
     private long lastMillis;
     private long[] hashes = new long[1 << 12];
-    private int count;
+    private int hashCount;
     /**
      * Whether the log range that is being indexed has an unreadable entry. Such a range gets a Bloom filter that
      * matches every search. Searches then still find the entry if it is later repaired from another replica.
@@ -94,8 +94,8 @@ public final class LogIndexer implements AutoCloseable {
             InstantSource clock,
             SearchIndexFiles files,
             long rangeBytes,
-            LongPredicate isBusyAfter) {
-        this.isBusyAfter = isBusyAfter;
+            LongPredicate isWriteRateHigh) {
+        this.isWriteRateHigh = isWriteRateHigh;
         this.rangeBytes = rangeBytes;
         this.node = node;
         this.messageLog = messageLog;
@@ -187,7 +187,7 @@ public final class LogIndexer implements AutoCloseable {
     private boolean indexNext() throws IOException {
         RaftStatus status = node.status();
         long applied = status.appliedIndex();
-        busy = isBusyAfter.test(Math.max(0, status.logBytes() - seenLogBytes));
+        busy = isWriteRateHigh.test(Math.max(0, status.logBytes() - seenLogBytes));
         seenLogBytes = status.logBytes();
         if (recordedIndex < 0) {
             // Entries that exist at startup were committed at an unknown earlier time.
@@ -227,13 +227,13 @@ public final class LogIndexer implements AutoCloseable {
         SequentialLogReader scan = new SequentialLogReader(messageLog);
         boolean whole = scan.visit(nextIndex, end, entry -> {
             addEntry(entry);
-            return bytes < rangeBytes && !closed && !(busy && scan.diskBytes() > 0);
+            return currentRangeBytes < rangeBytes && !closed && !(busy && scan.diskBytes() > 0);
         });
         corrupt |= scan.corruptCount() > 0;
         if (whole) {
             nextIndex = end + 1; // Advance even if the last entries were corrupt.
         }
-        if (bytes >= rangeBytes || (following != null && nextIndex > end)) {
+        if (currentRangeBytes >= rangeBytes || (following != null && nextIndex > end)) {
             close(nextIndex - 1);
             return scan.diskBytes() < rangeBytes / 2;
         }
@@ -262,35 +262,35 @@ public final class LogIndexer implements AutoCloseable {
     private void startRange(long index) {
         rangeStartIndex = index;
         nextIndex = index;
-        bytes = 0;
+        currentRangeBytes = 0;
         firstMillis = 0;
         lastMillis = 0;
-        count = 0;
+        hashCount = 0;
         corrupt = false;
     }
 
     private void addEntry(LogEntry entry) {
         nextIndex = entry.index() + 1;
-        bytes += entry.frameBytes();
+        currentRangeBytes += entry.frameBytes();
         if (entry.type() == EntryType.COMMAND) {
             long millis = Command.timestampMillisOf(entry.payload());
             firstMillis = firstMillis == 0 ? millis : Math.min(firstMillis, millis);
             lastMillis = Math.max(lastMillis, millis);
-            SearchIndexHashes.forEachHash(entry, this::add);
+            SearchIndexHashes.forEachHash(entry, this::addHash);
         }
     }
 
-    private void add(long mark) {
-        if (count == hashes.length) {
-            hashes = Arrays.copyOf(hashes, 2 * count);
+    private void addHash(long hash) {
+        if (hashCount == hashes.length) {
+            hashes = Arrays.copyOf(hashes, 2 * hashCount);
         }
-        hashes[count++] = mark;
+        hashes[hashCount++] = hash;
     }
 
     private void close(long to) throws IOException {
-        Arrays.sort(hashes, 0, count);
+        Arrays.sort(hashes, 0, hashCount);
         int distinct = 0;
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < hashCount; i++) {
             if (i == 0 || hashes[i] != hashes[i - 1]) {
                 hashes[distinct++] = hashes[i];
             }
@@ -301,7 +301,7 @@ public final class LogIndexer implements AutoCloseable {
                         to,
                         firstMillis,
                         lastMillis,
-                        bytes,
+                        currentRangeBytes,
                         new IndexedLogRange.FilterLocation(0, 0, 0, 0, 0, false)),
                 corrupt ? BloomFilter.matchAll() : BloomFilter.of(hashes, distinct),
                 commitTimes.encode(rangeStartIndex, to));

@@ -58,7 +58,7 @@ final class MessageEventCollector {
     private final IndexedLogScanner scanner;
     private final List<Event> events = new ArrayList<>();
     private final Set<QueuePosition> positions = new HashSet<>();
-    private final Map<QueuePosition, String> targetGroups = new HashMap<>();
+    private final Map<QueuePosition, String> redriveTargetGroups = new HashMap<>();
     /** The log entries that stored the message as a delayed or uncommitted transactional message, by ticket. */
     private final Map<Long, MessageLogOccurrence> pendingOccurrences = new HashMap<>();
 
@@ -120,10 +120,15 @@ final class MessageEventCollector {
         long last = messages.appliedIndex();
         // Search from the creation time in the message ID first. If that finds nothing, search the whole log, because
         // the producer's clock may have been wrong.
-        for (SearchPosition from : List.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.ORIGIN)) {
+        for (SearchPosition from :
+                List.of(SearchPosition.before(messages.earliestIndex(id)), MessageSearch.LOG_START)) {
             if (message.isEmpty()) {
-                complete = messages.visit(
-                                scanner, SearchMatcher.id(id), from, SearchPosition.after(last), this::onOccurrence)
+                complete = messages.visitMatches(
+                                scanner,
+                                SearchMatcher.forMessageId(id),
+                                from,
+                                SearchPosition.after(last),
+                                this::onOccurrence)
                         .isEmpty();
             }
         }
@@ -135,8 +140,8 @@ final class MessageEventCollector {
             hashes.add(SearchIndexHashes.ofPosition(position.topicId(), position.queueId(), position.offset()));
             hashes.add(SearchIndexHashes.ofQueue(position.topicId(), position.queueId()));
         });
-        pendingOccurrences.keySet().forEach(ticket -> hashes.add(SearchIndexHashes.ofTicket(ticket)));
-        complete &= scanner.entries(
+        pendingOccurrences.keySet().forEach(ticket -> hashes.add(SearchIndexHashes.ofPendingMessageTicket(ticket)));
+        complete &= scanner.visitEntries(
                         Math.max(firstLogIndex, messages.firstIndex()),
                         last,
                         part -> part.mightContainAny(hashes),
@@ -150,7 +155,7 @@ final class MessageEventCollector {
 
     /** Returns whether the consumer group receives this copy. A redriven copy may be for a single group. */
     boolean isVisibleToGroup(String group, QueuePosition position) {
-        return targetGroups.getOrDefault(position, group).equals(group);
+        return redriveTargetGroups.getOrDefault(position, group).equals(group);
     }
 
     // Handles a log entry that contains the message. This is the first of two passes over the log.
@@ -184,7 +189,7 @@ final class MessageEventCollector {
             QueuePosition position = new QueuePosition(occurrence.topicId(), occurrence.queueId(), offset.getAsLong());
             positions.add(position);
             if (occurrence.cause().orElse(null) instanceof ConditionalEnqueue.RedriveToGroup redrive) {
-                targetGroups.put(position, redrive.targetGroup());
+                redriveTargetGroups.put(position, redrive.targetGroup());
             }
         }
         addEnqueued(occurrence, offset.orElse(QueuePosition.NONE));
@@ -203,13 +208,13 @@ final class MessageEventCollector {
             return false;
         }
         return queues.minOffset(topicId, queueId) == 0
-                || queues.rangeBefore(topicId, queueId, queues.offsetFrom(topicId, queueId, logIndex))
+                || queues.rangeBefore(topicId, queueId, queues.firstOffsetFromLogIndex(topicId, queueId, logIndex))
                         .isPresent();
     }
 
     private boolean wasRejected(LogEntry entry, AtomicSend atomic) {
         return atomic.targets().stream()
-                .filter(target -> target.count() > 0)
+                .filter(target -> target.messageCount() > 0)
                 .findFirst()
                 .filter(target -> wasRejected(target.topicId(), target.queueId(), entry.index(), 0))
                 .isPresent();
@@ -266,9 +271,9 @@ final class MessageEventCollector {
     private String property(ByteBuffer bytes, String name) {
         String[] found = {""};
         if (validator.scan(bytes)) {
-            validator.userProperties((in, keyAt, keyLength, valueAt, valueLength) -> {
-                if (text(in, keyAt, keyLength).equals(name)) {
-                    found[0] = text(in, valueAt, valueLength);
+            validator.visitUserProperties((in, keyAt, keyLength, valueAt, valueLength) -> {
+                if (decodeText(in, keyAt, keyLength).equals(name)) {
+                    found[0] = decodeText(in, valueAt, valueLength);
                 }
                 return true;
             });
@@ -276,7 +281,7 @@ final class MessageEventCollector {
         return found[0];
     }
 
-    private static String text(ByteBuffer bytes, int position, int length) {
+    private static String decodeText(ByteBuffer bytes, int position, int length) {
         return StandardCharsets.UTF_8.decode(bytes.slice(position, length)).toString();
     }
 
@@ -296,7 +301,7 @@ final class MessageEventCollector {
                                 .filter(position -> position.topicId()
                                                 == change.queue().topicId()
                                         && position.queueId() == change.queue().queueId())
-                                .forEach(position -> onChange(entry, position, change)));
+                                .forEach(position -> onProgressChange(entry, position, change)));
             case WITHDRAW -> {
                 MessageLogOccurrence held = pendingOccurrences.get(
                         CancelPendingMessage.decode(payload).ticket());
@@ -311,7 +316,7 @@ final class MessageEventCollector {
 
     private void addAtomicAcknowledgements(LogEntry entry, MessageEntry batch) {
         if (batch.storedCause().orElse(null) instanceof AtomicSend atomic) {
-            for (ConditionalEnqueue.LeasedMessage input : atomic.acked()) {
+            for (ConditionalEnqueue.LeasedMessage input : atomic.ackedMessages()) {
                 if (positions.contains(positionOf(input)) && !wasRejected(entry, atomic)) {
                     add(entry, EventType.ACKNOWLEDGED, positionOf(input), input.group());
                 }
@@ -323,16 +328,16 @@ final class MessageEventCollector {
         return new QueuePosition(done.topicId(), done.queueId(), done.offset());
     }
 
-    private void onChange(LogEntry entry, QueuePosition position, QueueChange changed) {
+    private void onProgressChange(LogEntry entry, QueuePosition position, QueueChange changed) {
         ProgressChange change = changed.change();
         GroupPosition reader = new GroupPosition(changed.queue().group(), position);
         long offset = position.offset();
         if (change instanceof ProgressChange.Leased leased) {
-            if (offset >= leased.first() && offset < leased.first() + leased.count()) {
+            if (offset >= leased.firstOffset() && offset < leased.firstOffset() + leased.count()) {
                 onLeased(entry, reader, leased.lease());
             }
         } else if (change instanceof ProgressChange.Acked acked) {
-            if (offset >= acked.first() && offset < acked.first() + acked.count()) {
+            if (offset >= acked.firstOffset() && offset < acked.firstOffset() + acked.count()) {
                 Lease lease = leases.remove(reader);
                 // This acknowledgement means "skipped", not "processed", in two cases: the message was never delivered
                 // because no filter matched it, or this log entry resets the consumer group's offset.
@@ -345,7 +350,7 @@ final class MessageEventCollector {
         } else if (change instanceof ProgressChange.OffsetReset reset) {
             lastResets.put(reader, entry.index());
             leases.remove(reader);
-            if (reset.base() > offset) {
+            if (reset.baseOffset() > offset) {
                 onSkipped(entry, reader);
             } else if (lastEventType(entry, reader)
                     .filter(step -> step != EventType.WENT_BACK)

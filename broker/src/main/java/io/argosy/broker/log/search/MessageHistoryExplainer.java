@@ -50,7 +50,7 @@ public record MessageHistoryExplainer(
                         || event.group().equals(group))
                 .filter(event -> event.group().isEmpty() || story.isVisibleToGroup(event.group(), event.position()))
                 .toList();
-        List<GroupStatus> fates = new ArrayList<>();
+        List<GroupStatus> statuses = new ArrayList<>();
         for (QueuePosition position : story.positions()) {
             Set<String> groups = new HashSet<>();
             progress.firstUnreadOffsets(position.topicId()).stream()
@@ -59,14 +59,14 @@ public record MessageHistoryExplainer(
                             !name.startsWith(ResourceNames.REDRIVE_PREFIX) && (group.isEmpty() || name.equals(group)))
                     .filter(name -> story.isVisibleToGroup(name, position))
                     .forEach(groups::add);
-            groups.forEach(name -> fates.add(
+            groups.forEach(name -> statuses.add(
                     groupStatus(name, position, events, story.message().orElseThrow())));
         }
-        fates.sort(Comparator.comparing(GroupStatus::group)
+        statuses.sort(Comparator.comparing(GroupStatus::group)
                 .thenComparing(fate -> fate.position().topicId())
                 .thenComparing(fate -> fate.position().offset()));
         return new MessageHistory(
-                story.message(), withLastAttempts(events, fates), fates, story.isComplete(), story.readBytes());
+                story.message(), withLastAttempts(events, statuses), statuses, story.isComplete(), story.readBytes());
     }
 
     /**
@@ -74,9 +74,9 @@ public record MessageHistoryExplainer(
      * distinguish a last attempt from other failures. A failure counts as the last if the message then moved, or is
      * about to move, to the dead-letter queue.
      */
-    private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> fates) {
+    private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> statuses) {
         Set<GroupPosition> givenUp = new HashSet<>();
-        fates.stream()
+        statuses.stream()
                 .filter(GroupStatus::lastAttempt)
                 .forEach(fate -> givenUp.add(new GroupPosition(fate.group(), fate.position())));
         List<Event> told = new ArrayList<>(events);
@@ -94,7 +94,7 @@ public record MessageHistoryExplainer(
 
     private GroupStatus groupStatus(String group, QueuePosition position, List<Event> events, ByteBuffer message) {
         Optional<QueueProgress> known =
-                progress.copyOf(new GroupQueueKey(group, position.topicId(), position.queueId()));
+                progress.copyProgress(new GroupQueueKey(group, position.topicId(), position.queueId()));
         // Ignore the message's lease (its in-flight record) if the message never reached a consumer.
         Optional<Lease> lease =
                 known.flatMap(queue -> queue.lease(position.offset())).filter(Lease::wasDelivered);
@@ -161,7 +161,7 @@ public record MessageHistoryExplainer(
         Set<MessageFilter> filters =
                 new HashSet<>(filtersOf.apply(group, messages.sources().topics().nameOf(position.topicId())));
         progress.retainedFilters(group, position.topicId())
-                .forEach(kept -> parse(kept).ifPresent(filters::add));
+                .forEach(kept -> parseFilter(kept).ifPresent(filters::add));
         ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scan(message) || filters.stream().anyMatch(filter -> filter.matches(scan))) {
             return List.of();
@@ -169,7 +169,7 @@ public record MessageHistoryExplainer(
         return filters.stream().map(MessageFilter::expression).sorted().toList();
     }
 
-    private static Optional<MessageFilter> parse(RetainedFilter kept) {
+    private static Optional<MessageFilter> parseFilter(RetainedFilter kept) {
         try {
             return Optional.of(
                     kept.sql() ? MessageFilter.ofSql(kept.expression()) : MessageFilter.ofTags(kept.expression()));

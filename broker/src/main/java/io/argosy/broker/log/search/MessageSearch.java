@@ -34,7 +34,7 @@ public final class MessageSearch {
     private static final Duration TIME_MAX = Duration.ofSeconds(2);
 
     /** The position before the first message ever stored. */
-    static final SearchPosition ORIGIN = SearchPosition.before(0);
+    static final SearchPosition LOG_START = SearchPosition.before(0);
 
     /** A search stops when one fifth of the caller's time is left, so that the response arrives in time. */
     private static final int RESPONSE_TIME_DIVISOR = 5;
@@ -114,7 +114,7 @@ public final class MessageSearch {
             return findByKey(query, next, end);
         }
         long endNanos = nanoClock.getAsLong() + TIME_MAX.toNanos();
-        return topicPages.page(
+        return topicPages.readPage(
                 query,
                 sources.topics.topic(query.topicId()).map(TopicView::queueCount).orElse(0),
                 next,
@@ -130,16 +130,16 @@ public final class MessageSearch {
         IndexedLogScanner search = newScanner();
         SearchPageBuilder page = new SearchPageBuilder(query);
         long begin = earliestIndex(query.id());
-        SearchMatcher matcher = SearchMatcher.id(query.id());
+        SearchMatcher matcher = SearchMatcher.forMessageId(query.id());
         if (next.isEmpty() || next.get().logIndex() >= begin) {
             Optional<SearchPosition> rest =
-                    visit(search, matcher, next.orElse(SearchPosition.before(begin)), end, collector(page));
+                    visitMatches(search, matcher, next.orElse(SearchPosition.before(begin)), end, collector(page));
             if (rest.isPresent() || !page.isEmpty()) {
-                return end(page, search, rest);
+                return buildPage(page, search, rest);
             }
         }
         SearchPosition from = next.filter(at -> at.logIndex() < begin).orElse(SearchPosition.before(begin));
-        return end(page, search, visit(search, matcher, from, ORIGIN, collector(page)));
+        return buildPage(page, search, visitMatches(search, matcher, from, LOG_START, collector(page)));
     }
 
     /**
@@ -149,7 +149,7 @@ public final class MessageSearch {
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the search reached its time or byte limit
      */
-    Optional<SearchPosition> visit(
+    Optional<SearchPosition> visitMatches(
             IndexedLogScanner search,
             SearchMatcher matcher,
             SearchPosition from,
@@ -170,8 +170,8 @@ public final class MessageSearch {
                 continue; // Skip the state store: the log was never trimmed, so it has all messages.
             }
             Optional<SearchPosition> rest = inLog
-                    ? search.messages(messages, matcher, begin, end, noting)
-                    : trimmed.messages(matcher, begin, end, search::isLimitReached, noting);
+                    ? search.visitMessages(messages, matcher, begin, end, noting)
+                    : trimmed.visitMessages(matcher, begin, end, search::isLimitReached, noting);
             if (rest.isPresent() || enough[0]) {
                 return rest;
             }
@@ -206,15 +206,16 @@ public final class MessageSearch {
         SearchPageBuilder page = new SearchPageBuilder(query);
         long first = firstIndex();
         long since = query.fromMillis() <= 0 ? first : indexAtTime(query.fromMillis());
-        SearchPosition low = since == first ? ORIGIN : SearchPosition.before(since);
+        SearchPosition low = since == first ? LOG_START : SearchPosition.before(since);
         SearchPosition high = query.toMillis() == Long.MAX_VALUE
                 ? end
                 : earlier(end, SearchPosition.before(indexAtTime(query.toMillis())));
         SearchPosition from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
-        SearchMatcher matcher = SearchMatcher.key(query.topicIds(), query.key());
-        return end(page, search, isOver ? Optional.empty() : visit(search, matcher, from, to, collector(page)));
+        SearchMatcher matcher = SearchMatcher.forKey(query.topicIds(), query.key());
+        return buildPage(
+                page, search, isOver ? Optional.empty() : visitMatches(search, matcher, from, to, collector(page)));
     }
 
     private Predicate<MessageLogOccurrence> collector(SearchPageBuilder page) {
@@ -224,7 +225,7 @@ public final class MessageSearch {
         };
     }
 
-    private static Page end(SearchPageBuilder page, IndexedLogScanner search, Optional<SearchPosition> rest) {
+    private static Page buildPage(SearchPageBuilder page, IndexedLogScanner search, Optional<SearchPosition> rest) {
         return page.build(rest, search.reader().bytes(), search.reader().diskBytes());
     }
 

@@ -30,7 +30,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the search reached its time or byte limit
      */
-    Optional<SearchPosition> messages(
+    Optional<SearchPosition> visitMessages(
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
@@ -41,7 +41,8 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
         PriorityQueue<Head> heads = new PriorityQueue<>(Comparator.comparing(Head::firstPosition, order));
         for (SavedQueue queue : queues.saved().queues()) {
             if (matcher.mayBeInTopic(queue.topicId())) {
-                long offset = queues.offsetFrom(queue.topicId(), queue.queueId(), from.logIndex() + (upwards ? 0 : 1));
+                long offset = queues.firstOffsetFromLogIndex(
+                        queue.topicId(), queue.queueId(), from.logIndex() + (upwards ? 0 : 1));
                 head(queue, offset, upwards).ifPresent(heads::add);
             }
         }
@@ -56,7 +57,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                 }
                 if (order.compare(position, from) > 0
                         && matcher.matches(message.bytes(), 0, message.bytes().remaining(), queue.topicId())
-                        && !visitor.test(occurrence(queue, message))) {
+                        && !visitor.test(toOccurrence(queue, message))) {
                     return Optional.empty();
                 }
             }
@@ -85,7 +86,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
         return new SearchPosition(message.logIndex(), message.ordinal());
     }
 
-    private static MessageLogOccurrence occurrence(SavedQueue queue, StoredMessage message) {
+    private static MessageLogOccurrence toOccurrence(SavedQueue queue, StoredMessage message) {
         return new MessageLogOccurrence(
                 message.logIndex(),
                 0,

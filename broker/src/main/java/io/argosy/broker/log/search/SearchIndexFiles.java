@@ -36,10 +36,10 @@ final class SearchIndexFiles implements AutoCloseable {
     private static final int MAGIC = 0x41525132;
     private static final int MAGIC_KEYS_BY_TOPIC = 0x41525131;
     private static final int HEADER_BYTES = 60;
-    private static final int HEAD_CRC_AT = 56;
+    private static final int HEADER_CRC_OFFSET = 56;
 
     /** The maximum number of Bloom filters in one index file. Disk space is freed only by deleting whole files. */
-    private static final int PARTS_OF_FILE_MAX = 256;
+    private static final int FILTERS_PER_FILE_MAX = 256;
 
     private static final String SUFFIX = ".filters";
 
@@ -124,7 +124,7 @@ final class SearchIndexFiles implements AutoCloseable {
         ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES);
         if (!readFully(file.channel, head, at)
                 || (head.getInt(0) != MAGIC && head.getInt(0) != MAGIC_KEYS_BY_TOPIC)
-                || head.getInt(HEAD_CRC_AT) != crc(head.slice(0, HEAD_CRC_AT))) {
+                || head.getInt(HEADER_CRC_OFFSET) != crc(head.slice(0, HEADER_CRC_OFFSET))) {
             return Optional.empty();
         }
         return Optional.of(new IndexedLogRange(
@@ -164,7 +164,7 @@ final class SearchIndexFiles implements AutoCloseable {
      */
     synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer commitTimes) throws IOException {
         OpenFile file = files.get(newestFileNumber);
-        if (needsNewFile || file == null || file.rangeCount >= PARTS_OF_FILE_MAX) {
+        if (needsNewFile || file == null || file.rangeCount >= FILTERS_PER_FILE_MAX) {
             newestFileNumber++;
             Path path = directory.resolve(String.format(Locale.ROOT, "%010d%s", newestFileNumber, SUFFIX));
             file = new OpenFile(path, FileChannel.open(path, CREATE, READ, WRITE));
@@ -188,7 +188,7 @@ final class SearchIndexFiles implements AutoCloseable {
                 .putInt(location.filterBytes())
                 .putInt(location.commitTimesBytes())
                 .putInt(location.crc());
-        head.putInt(crc(head.slice(0, HEAD_CRC_AT))).flip();
+        head.putInt(crc(head.slice(0, HEADER_CRC_OFFSET))).flip();
         write(file.channel, data, location.position());
         // Write the header last, because a valid header tells readers that the Bloom filter after it is complete.
         write(file.channel, head, at);
@@ -222,7 +222,7 @@ final class SearchIndexFiles implements AutoCloseable {
     }
 
     private boolean isIntact(IndexedLogRange.FilterLocation location, ByteBuffer data) {
-        OpenFile file = files.get(location.file());
+        OpenFile file = files.get(location.fileNumber());
         try {
             return file != null && readFully(file.channel, data, location.position()) && crc(data) == location.crc();
         } catch (IOException e) {
@@ -235,8 +235,8 @@ final class SearchIndexFiles implements AutoCloseable {
     /** The Bloom filter and commit times stored for one log range. */
     record FilterData(ByteBuffer filter, ByteBuffer commitTimes, boolean keysByTopic) {
 
-        boolean mightContainAny(Collection<Long> marks) {
-            return marks.stream().anyMatch(mark -> BloomFilter.mightContain(filter, mark));
+        boolean mightContainAny(Collection<Long> hashes) {
+            return hashes.stream().anyMatch(mark -> BloomFilter.mightContain(filter, mark));
         }
     }
 

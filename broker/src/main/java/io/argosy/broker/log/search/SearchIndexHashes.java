@@ -41,7 +41,7 @@ final class SearchIndexHashes {
     private static final long ID_SEED = 0x6d1f4c2ab5e80397L;
     private static final long BATCH_SEED = 0x27b1c8f06e9d3a54L;
     private static final long KEY_SEED = 0x59a3e7d10c48b62fL;
-    private static final long TICKET_SEED = 0x13c6f9280be57d4aL;
+    private static final long PENDING_MESSAGE_TICKET_SEED = 0x13c6f9280be57d4aL;
     private static final long POSITION_SEED = 0x7e02d85b9f164ca3L;
     private static final long QUEUE_SEED = 0x4b95a07e36d2c18fL;
 
@@ -58,12 +58,12 @@ final class SearchIndexHashes {
         }
         return Set.of(
                 alone,
-                batch(
+                ofBatch(
                         Long.parseUnsignedLong(messageId.substring(2, 18), 16),
                         Integer.parseUnsignedInt(messageId.substring(18, 26), 16)));
     }
 
-    private static long batch(long producer, int idSeconds) {
+    private static long ofBatch(long producer, int idSeconds) {
         return BytesHash.mix(BytesHash.mix(BATCH_SEED ^ producer) ^ idSeconds);
     }
 
@@ -84,8 +84,8 @@ final class SearchIndexHashes {
         return BytesHash.hash(bytes, position, length, KEY_SEED);
     }
 
-    static long ofTicket(long ticket) {
-        return BytesHash.mix(TICKET_SEED ^ ticket);
+    static long ofPendingMessageTicket(long ticket) {
+        return BytesHash.mix(PENDING_MESSAGE_TICKET_SEED ^ ticket);
     }
 
     /** Returns the hash for consumption events at the queue offset, in any consumer group. */
@@ -98,89 +98,93 @@ final class SearchIndexHashes {
         return BytesHash.mix(QUEUE_SEED ^ ((long) topicId << 32 | queueId));
     }
 
-    /** Passes all hashes under which the log entry is indexed to {@code marks}, possibly with duplicates. */
-    static void forEachHash(LogEntry entry, LongConsumer marks) {
+    /** Passes all hashes under which the log entry is indexed to {@code hashes}, possibly with duplicates. */
+    static void forEachHash(LogEntry entry, LongConsumer hashes) {
         if (entry.type() != EntryType.COMMAND) {
             return;
         }
         ByteBuffer payload = entry.payload();
         switch (Command.kindOf(payload)) {
             case WITHDRAW ->
-                marks.accept(ofTicket(CancelPendingMessage.decode(payload).ticket()));
+                hashes.accept(ofPendingMessageTicket(
+                        CancelPendingMessage.decode(payload).ticket()));
             case CONSUME ->
-                UpdateConsumerProgress.decode(payload).changes().forEach(change -> forEachHash(change, marks));
-            default -> MessageEntry.allOf(entry).forEach(messages -> forEachHash(messages, marks));
+                UpdateConsumerProgress.decode(payload).changes().forEach(change -> forEachHash(change, hashes));
+            default -> MessageEntry.allOf(entry).forEach(messages -> forEachHash(messages, hashes));
         }
     }
 
-    private static void forEachHash(PublishBatch batch, LongConsumer marks) {
+    private static void forEachHash(PublishBatch batch, LongConsumer hashes) {
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();
         for (int ordinal = 0; ordinal < batch.count(); ordinal++) {
             int length = batch.messageLength(ordinal);
             long id = SystemPropertyReader.messageIdOf(bytes, position, length);
             if (id != SystemPropertyReader.ABSENT) {
-                marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID_SEED));
+                hashes.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID_SEED));
             }
             SystemPropertyReader.visitKeys(bytes, position, length, (in, at, size) -> {
-                marks.accept(ofKey(in, at, size));
+                hashes.accept(ofKey(in, at, size));
                 return true;
             });
             position += length;
         }
     }
 
-    private static void forEachHash(CompactBatch batch, LongConsumer marks) {
-        marks.accept(batch(batch.producer(), batch.idSeconds()));
+    private static void forEachHash(CompactBatch batch, LongConsumer hashes) {
+        hashes.accept(ofBatch(batch.producerId(), batch.messageIdSeconds()));
         if (!batch.hasAttributes()) {
             return;
         }
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
             SystemPropertyReader.visitKeysIn(
-                    batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
-                        marks.accept(ofKey(in, at, size));
+                    batch.bytes(),
+                    cursor.systemPropertiesPosition(),
+                    cursor.systemPropertiesLength(),
+                    (in, at, size) -> {
+                        hashes.accept(ofKey(in, at, size));
                         return true;
                     });
         }
     }
 
-    private static void forEachHash(MessageEntry messages, LongConsumer marks) {
-        messages.visit(batch -> forEachHash(batch, marks), batch -> forEachHash(batch, marks));
+    private static void forEachHash(MessageEntry messages, LongConsumer hashes) {
+        messages.visit(batch -> forEachHash(batch, hashes), batch -> forEachHash(batch, hashes));
         messages.storedCause().ifPresent(cause -> {
             if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
-                atomic.acked().forEach(settled -> forEachHash(settled, marks));
+                atomic.ackedMessages().forEach(settled -> forEachHash(settled, hashes));
             }
-            cause.movedMessage().ifPresent(settled -> forEachHash(settled, marks));
+            cause.movedMessage().ifPresent(settled -> forEachHash(settled, hashes));
         });
     }
 
-    private static void forEachHash(ConditionalEnqueue.LeasedMessage done, LongConsumer marks) {
-        marks.accept(ofPosition(done.topicId(), done.queueId(), done.offset()));
+    private static void forEachHash(ConditionalEnqueue.LeasedMessage done, LongConsumer hashes) {
+        hashes.accept(ofPosition(done.topicId(), done.queueId(), done.offset()));
     }
 
-    private static void forEachHash(QueueChange changed, LongConsumer marks) {
+    private static void forEachHash(QueueChange changed, LongConsumer hashes) {
         ProgressChange change = changed.change();
         int topicId = changed.queue().topicId();
         int queueId = changed.queue().queueId();
         if (change instanceof ProgressChange.Leased leased) {
-            forEachHash(topicId, queueId, leased.first(), leased.count(), marks);
+            forEachHash(topicId, queueId, leased.firstOffset(), leased.count(), hashes);
         } else if (change instanceof ProgressChange.Acked acked) {
-            forEachHash(topicId, queueId, acked.first(), acked.count(), marks);
+            forEachHash(topicId, queueId, acked.firstOffset(), acked.count(), hashes);
         } else if (!(change instanceof ProgressChange.PullCommitted)) {
-            marks.accept(ofQueue(topicId, queueId));
+            hashes.accept(ofQueue(topicId, queueId));
         }
     }
 
-    private static void forEachHash(int topicId, int queueId, long first, int count, LongConsumer marks) {
+    private static void forEachHash(int topicId, int queueId, long first, int count, LongConsumer hashes) {
         long firstBlock = first >>> BLOCK_BITS;
         long lastBlock = (first + count - 1) >>> BLOCK_BITS;
         if (lastBlock - firstBlock >= BLOCKS_MAX) {
-            marks.accept(ofQueue(topicId, queueId));
+            hashes.accept(ofQueue(topicId, queueId));
             return;
         }
         for (long block = firstBlock; block <= lastBlock; block++) {
-            marks.accept(ofPosition(topicId, queueId, block << BLOCK_BITS));
+            hashes.accept(ofPosition(topicId, queueId, block << BLOCK_BITS));
         }
     }
 }

@@ -27,7 +27,7 @@ interface SearchMatcher {
     void findIn(CompactBatch batch, IntConsumer ordinals);
 
     /** Returns a matcher for a message ID. It matches at most one message per log entry. */
-    static SearchMatcher id(String id) {
+    static SearchMatcher forMessageId(String id) {
         byte[] text = id.getBytes(StandardCharsets.UTF_8);
         Set<Long> marks = SearchIndexHashes.ofId(id);
         return new SearchMatcher() {
@@ -49,7 +49,7 @@ interface SearchMatcher {
                         || !id.startsWith(batch.messageId(0).substring(0, 26))) {
                     return;
                 }
-                int counter = Integer.parseUnsignedInt(id.substring(26), 16) - batch.idCounter();
+                int counter = Integer.parseUnsignedInt(id.substring(26), 16) - batch.messageIdCounter();
                 if (counter >= 0 && counter < batch.count()) {
                     ordinals.accept(counter);
                 }
@@ -58,7 +58,7 @@ interface SearchMatcher {
     }
 
     /** Returns a matcher for the messages that have the key in any of the topics. */
-    static SearchMatcher key(Set<Integer> topicIds, String key) {
+    static SearchMatcher forKey(Set<Integer> topicIds, String key) {
         byte[] text = key.getBytes(StandardCharsets.UTF_8);
         List<Long> mark = List.of(SearchIndexHashes.ofKey(key));
         List<Long> olderMarks = topicIds.stream()
@@ -96,7 +96,10 @@ interface SearchMatcher {
                 while (cursor.next()) {
                     int ordinal = cursor.ordinal();
                     SystemPropertyReader.visitKeysIn(
-                            batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
+                            batch.bytes(),
+                            cursor.systemPropertiesPosition(),
+                            cursor.systemPropertiesLength(),
+                            (in, at, size) -> {
                                 boolean found = bytesEqual(in, at, size, text);
                                 if (found) {
                                     ordinals.accept(ordinal);

@@ -23,7 +23,7 @@ import java.util.function.LongPredicate;
 record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
     /** The number of consecutive messages of a queue that are read in one step when the query has a filter. */
-    private static final int FILTER_BATCH = 1024;
+    private static final int FILTER_BATCH_SIZE = 1024;
 
     /** The next messages to read from one queue, which are consecutive in both the queue and the log. */
     private record QueueHead(int queueId, ConsecutiveMessageRange range) {
@@ -38,7 +38,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      * @param end the log position after which messages are excluded
      * @param over tests, given the bytes read so far, whether the search has reached its time or byte limit
      */
-    MessageSearch.Page page(
+    MessageSearch.Page readPage(
             MessageSearchQuery query,
             int queueCount,
             Optional<SearchPosition> next,
@@ -102,7 +102,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
     /** Shortens a range of consecutive messages to as many as one page of results may need. */
     private static ConsecutiveMessageRange limitToPage(ConsecutiveMessageRange range, MessageSearchQuery query) {
-        int most = query.filter().matchesAll() ? Math.max(1, query.limit()) : FILTER_BATCH;
+        int most = query.filter().matchesAll() ? Math.max(1, query.limit()) : FILTER_BATCH_SIZE;
         if (range.count() <= most) {
             return range;
         }
@@ -152,7 +152,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
             return queues.offsetAt(topicId, queueId, query.toMillis());
         }
         SearchPosition at = next.orElse(end);
-        long offset = queues.offsetFrom(topicId, queueId, at.logIndex());
+        long offset = queues.firstOffsetFromLogIndex(topicId, queueId, at.logIndex());
         for (Optional<QueueHead> head = headFrom(query, queueId, offset);
                 head.isPresent() && head.get().range.logIndex() == at.logIndex();
                 head = headFrom(query, queueId, offset)) {

@@ -13,7 +13,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the search reached its time or byte limit
      */
-    Optional<SearchPosition> messages(
+    Optional<SearchPosition> visitMessages(
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
@@ -26,7 +26,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
 
             /** Visits the pending messages before the position, and returns whether the search continues. */
             boolean visitPendingBefore(SearchPosition position) {
-                resumePosition = pending.messages(matcher, searchedUpTo, position, over, this::visit);
+                resumePosition = pending.visitMessages(matcher, searchedUpTo, position, over, this::visit);
                 searchedUpTo = position;
                 return !stopped && resumePosition.isEmpty();
             }
@@ -36,7 +36,7 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
                 return !stopped;
             }
         };
-        Optional<SearchPosition> savedRest = saved.messages(
+        Optional<SearchPosition> savedRest = saved.visitMessages(
                 matcher,
                 from,
                 to,

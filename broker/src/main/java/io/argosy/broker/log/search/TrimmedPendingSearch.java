@@ -26,7 +26,7 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
      * @param visitor returns false to stop the search
      * @return the position at which to resume if the search reached its time or byte limit
      */
-    Optional<SearchPosition> messages(
+    Optional<SearchPosition> visitMessages(
             SearchMatcher matcher,
             SearchPosition from,
             SearchPosition to,
@@ -48,7 +48,7 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
                     return !message.isPending()
                             || !matcher.matches(
                                     message.bytes(), 0, message.bytes().remaining(), message.topicId())
-                            || visitor.test(occurrence(message));
+                            || visitor.test(toOccurrence(message));
                 });
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
     }
@@ -73,7 +73,7 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
         return new SearchPosition(ticket >>> ORDINAL_BITS, (int) (ticket & ((1 << ORDINAL_BITS) - 1)));
     }
 
-    private static MessageLogOccurrence occurrence(PendingMessage message) {
+    private static MessageLogOccurrence toOccurrence(PendingMessage message) {
         boolean half = message.state() == PendingMessage.State.HALF;
         SearchPosition position = position(message.ticket());
         return new MessageLogOccurrence(

@@ -83,7 +83,7 @@ final class AdminAuthInterceptors {
             boolean isPassedOn = headers.containsKey(PeerAdminClient.FORWARDED_HEADER);
             PassedOnBy by;
             try {
-                by = isPassedOn ? originalCallerHeaders(headers) : PassedOnBy.getDefaultInstance();
+                by = isPassedOn ? parseOriginalCaller(headers) : PassedOnBy.getDefaultInstance();
             } catch (InvalidProtocolBufferException e) {
                 return reject(call, Status.INVALID_ARGUMENT, "the caller cannot be identified");
             }
@@ -101,7 +101,7 @@ final class AdminAuthInterceptors {
             return Contexts.interceptCall(operator.attachTo(Context.current()), call, headers, next);
         }
 
-        private static PassedOnBy originalCallerHeaders(Metadata headers) throws InvalidProtocolBufferException {
+        private static PassedOnBy parseOriginalCaller(Metadata headers) throws InvalidProtocolBufferException {
             byte[] told = headers.get(ORIGINAL_CALLER);
             return told == null ? PassedOnBy.getDefaultInstance() : PassedOnBy.parseFrom(told);
         }
@@ -133,8 +133,9 @@ final class AdminAuthInterceptors {
                             Status.UNAUTHENTICATED,
                             "administrative commands on this port require a user and its secret");
                 }
-                auditor.recordFailedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
-                return reject(call, Status.UNAUTHENTICATED, identity.problem());
+                auditor.recordFailedLogin(
+                        address, AccessTable.accessKey(told.authorization()), identity.failureReason());
+                return reject(call, Status.UNAUTHENTICATED, identity.failureReason());
             }
             AdminCaller operator =
                     new AdminCaller(identity.user(), "", address, isSecureChannel(call, authorizer), false, table);
@@ -144,7 +145,7 @@ final class AdminAuthInterceptors {
                         watched,
                         Status.PERMISSION_DENIED,
                         "this command was sent in plaintext, which exposes the credentials of user '" + identity.user()
-                                + "': " + TlsUse.CLI_ADVICE);
+                                + "': " + TlsUse.TLS_REQUIRED_CLI_HINT);
             }
             Context targeted = Context.current().withValue(TARGET_REPLICA, headers.get(ClientHeaders.TARGET_REPLICA));
             return Contexts.interceptCall(operator.attachTo(targeted), watched, headers, next);
@@ -193,7 +194,7 @@ final class AdminAuthInterceptors {
     }
 
     private static String addressOf(ServerCall<?, ?> call) {
-        return remoteAddress(call) instanceof InetSocketAddress address ? HostPortFormat.text(address) : "";
+        return remoteAddress(call) instanceof InetSocketAddress address ? HostPortFormat.format(address) : "";
     }
 
     private static @Nullable SocketAddress remoteAddress(ServerCall<?, ?> call) {

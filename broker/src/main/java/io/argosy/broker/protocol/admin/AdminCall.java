@@ -83,14 +83,14 @@ final class AdminCall<A> {
     /**
      * Rejects the request with a failed-precondition error if {@code problem} is present, and returns whether it did.
      */
-    boolean failsPrecondition(Optional<String> problem) {
+    boolean rejectIfPreconditionFails(Optional<String> problem) {
         problem.map(AdminResponses::failedPrecondition).ifPresent(this::end);
         return problem.isPresent();
     }
 
     /** Rejects the request and returns true if the broker group's feature level does not include the feature. */
     boolean rejectIfDisabled(Feature feature) {
-        return failsPrecondition(dependencies.state().features().disabledReason(feature));
+        return rejectIfPreconditionFails(dependencies.state().features().disabledReason(feature));
     }
 
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
@@ -119,14 +119,17 @@ final class AdminCall<A> {
      * Returns the timestamp to store with a settings change, or 0 if the broker group's feature level cannot store one.
      * Of two conflicting changes, the newer timestamp wins.
      *
-     * @param said the timestamp that the caller sent. If it is more than a day in the future, the current time is used
+     * @param requestedMillis the timestamp that the caller sent. If it is more than a day in the future, the current time is used
      *     instead, so that it cannot override later changes
      */
-    long changeTime(long said, long nowMillis) {
+    long settingsChangeMillis(long requestedMillis, long nowMillis) {
         if (!dependencies.state().features().isOn(Feature.SETTINGS_SYNC)) {
             return 0;
         }
-        return said <= 0 || said > nowMillis + Duration.ofDays(1).toMillis() ? nowMillis : said;
+        return requestedMillis <= 0
+                        || requestedMillis > nowMillis + Duration.ofDays(1).toMillis()
+                ? nowMillis
+                : requestedMillis;
     }
 
     /** Returns whether all replicas support undoing destructive changes, such as the deletion of a topic. */
@@ -143,7 +146,7 @@ final class AdminCall<A> {
      * Runs the action on this replica, unless the request is addressed to another replica of the broker group. In that
      * case, forwards the request there.
      */
-    void runOnTarget(Runnable action) {
+    void runOnTargetReplica(Runnable action) {
         String wanted = AdminAuthInterceptors.TARGET_REPLICA.get();
         if (wanted == null) {
             action.run();
@@ -206,7 +209,7 @@ final class AdminCall<A> {
      * Runs the action on the leader, like {@link #runOnLeader(Runnable)}. If the leader does not respond quickly, sends
      * {@code other} as a fallback response.
      */
-    void runOnLeaderOr(A other, Runnable action) {
+    void runOnLeaderWithFallback(A other, Runnable action) {
         RaftStatus status = dependencies.node().status();
         if (status.isLeader()) {
             action.run();
@@ -271,7 +274,7 @@ final class AdminCall<A> {
                 if (dependencies.topics().version() == topicsVersion) {
                     respond(response);
                 } else {
-                    dependencies.afterRegistration().execute(() -> respond(response));
+                    dependencies.afterTopicRegistrationExecutor().execute(() -> respond(response));
                 }
             } else {
                 failOrForward(outcome);

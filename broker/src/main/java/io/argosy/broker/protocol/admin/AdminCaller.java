@@ -107,7 +107,7 @@ record AdminCaller(
     }
 
     /** Returns the resource of the permission, such as {@code topic:orders}. */
-    static String resource(AccessPermission lacks) {
+    static String formatResource(AccessPermission lacks) {
         String shown = permissionText(lacks);
         return shown.substring(shown.indexOf(' ') + 1);
     }

@@ -27,35 +27,35 @@ import java.util.function.Supplier;
 /**
  * The broker components that admin commands read and modify.
  *
- * @param statusDetails adds information from other components to a {@code DescribeReplica} response
+ * @param replicaStatusContributor adds information from other components to a {@code DescribeReplica} response
  * @param stops the stop reasons that other replicas reported
  * @param transactionChecks the number of status checks sent for each open transaction
  * @param messages searches the messages stored on this replica
  * @param cluster the cluster secret, which decrypts the users' secrets
- * @param afterRegistration runs a task once the name servers know the current topics, or after a short timeout
+ * @param afterTopicRegistrationExecutor runs a task once the name servers know the current topics, or after a short timeout
  */
 public record AdminDependencies(
         String groupName,
         RaftNode node,
         ReplicatedState state,
         LeaderWiring leader,
-        Consumer<DescribeReplicaResponse.Builder> statusDetails,
+        Consumer<DescribeReplicaResponse.Builder> replicaStatusContributor,
         ReplicaStopReasonExchange stops,
         TransactionCheckProgress transactionChecks,
         MessageLookup messages,
         ClientAuthorizer authorizer,
         CreationQuotas quotas,
         ClusterSecret cluster,
-        Executor afterRegistration,
+        Executor afterTopicRegistrationExecutor,
         ProcessControls controls) {
 
     /**
      * The prefix that marks a replica's address for clients in its comma-separated list of addresses,
-     * {@link io.argosy.raft.RaftMember#services()}.
+     * {@link io.argosy.raft.RaftMember#applicationMetadata()}.
      */
-    public static final String SERVICE_CLIENT = "client=";
+    public static final String CLIENT_ADDRESS_PREFIX = "client=";
 
-    public static final String SERVICE_ADMIN = "admin=";
+    public static final String ADMIN_ADDRESS_PREFIX = "admin=";
 
     /**
      * Operations that affect only this broker process.
@@ -78,7 +78,7 @@ public record AdminDependencies(
          *
          * @throws IllegalArgumentException if the query's continuation token is invalid
          */
-        MessageSearch.Page find(MessageSearchQuery query);
+        MessageSearch.Page findMessages(MessageSearchQuery query);
 
         /**
          * Returns the history of the message with the given ID.

@@ -42,8 +42,8 @@ public final class AdminListener implements AutoCloseable {
     private static final int QUEUED_CALLS_MAX = 64;
 
     private final Server server;
-    private final BlockingRpcExecutor threads;
-    private final BlockingRpcExecutor userThreads;
+    private final BlockingRpcExecutor adminExecutor;
+    private final BlockingRpcExecutor userExecutor;
     private final ServerServiceDefinition userService;
     private final PeerAdminClient leaderAdmin;
     private final FeatureLevelHandler features;
@@ -64,12 +64,12 @@ public final class AdminListener implements AutoCloseable {
             InstantSource clock)
             throws IOException {
         leaderAdmin = new PeerAdminClient(replicas, prover);
-        features = new FeatureLevelHandler(dependencies.leader().upgrade(), leaderAdmin);
-        dependencies.stops().setSender(report -> broadcastStop(dependencies.node(), leaderAdmin, report));
-        NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
+        features = new FeatureLevelHandler(dependencies.leader().featureLevelComponents(), leaderAdmin);
+        dependencies.stops().setBroadcaster(report -> broadcastStopReason(dependencies.node(), leaderAdmin, report));
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(listen, REQUEST_BYTES_MAX);
         authenticator.secureListener(builder);
         authenticator.onRejection(dependencies.authorizer().missing().auditor()::recordSecretFailure);
-        threads = new BlockingRpcExecutor("admin", THREADS, QUEUED_CALLS_MAX);
+        adminExecutor = new BlockingRpcExecutor("admin", THREADS, QUEUED_CALLS_MAX);
         AuditRecorder changes = new AuditRecorder(dependencies, leaderAdmin, clock);
         AuditEventFormatter formatter =
                 new AuditEventFormatter(dependencies.state().settings());
@@ -79,14 +79,14 @@ public final class AdminListener implements AutoCloseable {
         LongSupplier nanoClock = dependencies.leader().timers()::nanoTime;
         builder.addService(ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, rpcTable, formatter, threads, nanoClock),
+                new AuditInterceptor(changes, rpcTable, formatter, adminExecutor, nanoClock),
                 new AdminAuthInterceptors.ClusterSecretInterceptor(authorizer)));
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
-        userThreads = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
+        userExecutor = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
         userService = ServerInterceptors.intercept(
                 service,
-                new AuditInterceptor(changes, rpcTable, formatter, userThreads, nanoClock),
+                new AuditInterceptor(changes, rpcTable, formatter, userExecutor, nanoClock),
                 new NameRedactor(dependencies.topics()),
                 new AdminPermissionInterceptor(rpcTable),
                 new AdminAuthInterceptors.UserAuthInterceptor(authorizer));
@@ -113,7 +113,7 @@ public final class AdminListener implements AutoCloseable {
                 .thenApply(DescribeReplicaResponse::getCommitIndex);
     }
 
-    private static CompletableFuture<Void> broadcastStop(
+    private static CompletableFuture<Void> broadcastStopReason(
             RaftNode node, PeerAdminClient peerClient, StoppedReplica report) {
         return CompletableFuture.allOf(node.status().membership().stream()
                 .flatMap(group -> group.members().stream())
@@ -131,8 +131,8 @@ public final class AdminListener implements AutoCloseable {
     @Override
     public void close() {
         GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE);
-        threads.close();
-        userThreads.close();
+        adminExecutor.close();
+        userExecutor.close();
         leaderAdmin.close();
     }
 }

@@ -56,7 +56,7 @@ record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInter
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         AdminCaller operator = AdminCaller.current();
-        RequiredAccess<Q> needs = rpcTable.row(call.getMethodDescriptor()).access();
+        RequiredAccess<Q> needs = rpcTable.policyOf(call.getMethodDescriptor()).access();
         if (needs.caller == CallerKind.WITH_CLUSTER_SECRET) {
             return deny(
                     call,
@@ -84,7 +84,7 @@ record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInter
                 Optional<AccessPermission> lacks = missingPermission(operator, needs, request);
                 if (lacks.isPresent()) {
                     rejected = true;
-                    deny(call, AdminCaller.resource(lacks.get()), operator.denialText(lacks.get()));
+                    deny(call, AdminCaller.formatResource(lacks.get()), operator.denialText(lacks.get()));
                 } else {
                     super.onMessage(request);
                 }

@@ -56,7 +56,7 @@ public final class AdminResponses {
      *
      * @param command the CLI command with which the operator can check whether the change took effect
      */
-    static AdminStatus ofGroupChange(Outcome<?> outcome, String command) {
+    static AdminStatus statusOfGroupChange(Outcome<?> outcome, String command) {
         if (outcome.isDone()) {
             return OK;
         }
@@ -94,7 +94,7 @@ public final class AdminResponses {
     static MemberInfo toProto(RaftMember member, Membership membership) {
         return MemberInfo.newBuilder()
                 .setReplicaId(member.id().value())
-                .setStoreUuid(DescribeClusterService.bytes(member.storeUuid()))
+                .setStoreUuid(DescribeClusterService.uuidToBytes(member.storeUuid()))
                 .setVoter(membership.voter(member.id()).isPresent())
                 .setPriority(member.priority())
                 .setPeerAddress(member.peerAddress())

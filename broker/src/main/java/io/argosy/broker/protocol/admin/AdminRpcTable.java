@@ -46,7 +46,7 @@ final class AdminRpcTable {
     /** The access requirement and audit rule of one RPC. */
     record RpcPolicy<Q>(RequiredAccess<Q> access, AuditRule<Q> audit) {}
 
-    private final Map<String, RpcPolicy<?>> rows = new HashMap<>();
+    private final Map<String, RpcPolicy<?>> policiesByMethod = new HashMap<>();
     private final ServerServiceDefinition.Builder service =
             ServerServiceDefinition.builder(AdminGrpc.getServiceDescriptor());
     private final AdminDependencies dependencies;
@@ -63,299 +63,302 @@ final class AdminRpcTable {
 
         TopicHandler topics = new TopicHandler(dependencies, clock);
         TopicReserveAdmission reserves = new TopicReserveAdmission(dependencies);
-        row(
+        addRpc(
                 AdminGrpc.getCreateTopicMethod(),
                 RequiredAccess.permissions(
-                        request -> reserves.permissions(request.getName(), request.getReserveBytes())),
+                        request -> reserves.requiredPermissions(request.getName(), request.getReserveBytes())),
                 AuditRule.ofTopic("create topic"),
-                withinQuota(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic));
-        row(
+                withQuotaCheck(Resource.TOPIC, request -> List.of(request.getName()), topics::createTopic));
+        addRpc(
                 AdminGrpc.getAlterTopicMethod(),
                 RequiredAccess.permissions(
-                        request -> reserves.permissions(request.getName(), request.getReserveBytes())),
+                        request -> reserves.requiredPermissions(request.getName(), request.getReserveBytes())),
                 AuditRule.ofTopic("alter topic", AlterTopicRequest::getCheckReserveOnly),
                 topics::alterTopic);
-        row(
+        addRpc(
                 AdminGrpc.getSpreadTopicMethod(),
                 RequiredAccess.permissions(request -> Stream.concat(
                                 reserves
-                                        .permissions(
+                                        .requiredPermissions(
                                                 request.getName(),
                                                 request.getLike().getReserveBytes())
                                         .stream(),
                                 request.getReadersList().stream()
-                                        .map(reader -> group(Action.DESCRIBE, reader.getGroup())))
+                                        .map(reader -> groupAccess(Action.DESCRIBE, reader.getGroup())))
                         .toList()),
                 AuditRule.ofTopic("spread topic"),
-                withinQuota(
+                withQuotaCheck(
                         Resource.TOPIC,
                         request -> List.of(request.getName()),
-                        withinQuota(
+                        withQuotaCheck(
                                 Resource.GROUP,
                                 request -> request.getReadersList().stream()
                                         .map(reader -> reader.getGroup())
                                         .toList(),
-                                topics::spreadTopic)));
-        row(
+                                topics::extendTopicToBrokerGroup)));
+        addRpc(
                 AdminGrpc.getDeleteTopicMethod(),
-                topic(Action.MANAGE, DeleteTopicRequest::getName),
+                topicAccess(Action.MANAGE, DeleteTopicRequest::getName),
                 AuditRule.ofTopic("delete topic"),
                 topics::deleteTopic);
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getDescribeTopicMethod(),
-                topic(Action.DESCRIBE, DescribeTopicRequest::getName),
+                topicAccess(Action.DESCRIBE, DescribeTopicRequest::getName),
                 topics::describeTopic);
-        addUnaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.none(), topics::listTopics);
-        addUnaudited(
+        addUnauditedRpc(AdminGrpc.getListTopicsMethod(), RequiredAccess.none(), topics::listTopics);
+        addUnauditedRpc(
                 AdminGrpc.getCheckChangesMethod(),
-                RequiredAccess.permissions(ChangeSimulation::permissions),
-                atLeader((request, call) -> ChangeSimulation.check(dependencies, clock, request, call)));
+                RequiredAccess.permissions(ChangeSimulation::requiredPermissions),
+                leaderOnlyHandler((request, call) -> ChangeSimulation.check(dependencies, clock, request, call)));
 
         UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
         // The leader serves this list, because a follower may not have applied the latest deletion yet.
-        addUnaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), atLeader(deleted::list));
-        row(
+        addUnauditedRpc(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), leaderOnlyHandler(deleted::list));
+        addRpc(
                 AdminGrpc.getUndeleteTopicMethod(),
                 undeleteAccess(Resource.TOPIC, Action.PUBLISH),
                 AuditRule.ofTopic("undelete topic", UndeleteRequest::getDryRun),
-                atLeader(
+                leaderOnlyHandler(
                         Feature.UNDELETE,
-                        withinQuota(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
-        row(
+                        withQuotaCheck(Resource.TOPIC, AdminRpcTable::restoredName, deleted::undeleteTopic)));
+        addRpc(
                 AdminGrpc.getUndeleteGroupMethod(),
                 // Restoring a deleted consumer group requires the subscribe permission. The restore exposes the error
                 // texts that the group's consumers reported for failed messages.
                 undeleteAccess(Resource.GROUP, Action.SUBSCRIBE),
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
-                atLeader(
+                leaderOnlyHandler(
                         Feature.UNDELETE,
-                        withinQuota(Resource.GROUP, AdminRpcTable::restoredName, deleted::undeleteGroup)));
-        row(
+                        withQuotaCheck(Resource.GROUP, AdminRpcTable::restoredName, deleted::undeleteGroup)));
+        addRpc(
                 AdminGrpc.getPurgeTopicMethod(),
-                topic(Action.MANAGE, PurgeTopicRequest::getName),
+                topicAccess(Action.MANAGE, PurgeTopicRequest::getName),
                 AuditRule.ofTopic("end deleted topic"),
-                atLeader(Feature.UNDELETE, deleted::purgeTopic));
+                leaderOnlyHandler(Feature.UNDELETE, deleted::purgeTopic));
 
         ConsumerGroupHandler groups = new ConsumerGroupHandler(dependencies, clock);
-        row(
+        addRpc(
                 AdminGrpc.getConfigureGroupMethod(),
-                group(Action.MANAGE, ConfigureGroupRequest::getName),
+                groupAccess(Action.MANAGE, ConfigureGroupRequest::getName),
                 AuditRule.ofGroup("configure group"),
-                withinQuota(
+                withQuotaCheck(
                         Resource.GROUP,
                         request -> request.getCreate() ? List.of(request.getName()) : List.of(),
                         new GroupSettingHandler(dependencies, clock)::configure));
-        row(
+        addRpc(
                 AdminGrpc.getDeleteGroupMethod(),
-                group(Action.MANAGE, DeleteGroupRequest::getName),
+                groupAccess(Action.MANAGE, DeleteGroupRequest::getName),
                 AuditRule.ofGroup("delete group"),
-                atLeader(Feature.SETTINGS, groups::deleteGroup));
-        row(
+                leaderOnlyHandler(Feature.SETTINGS, groups::deleteGroup));
+        addRpc(
                 AdminGrpc.getForgetTopicMethod(),
-                group(Action.MANAGE, ForgetTopicRequest::getGroup),
+                groupAccess(Action.MANAGE, ForgetTopicRequest::getGroup),
                 AuditRule.ofGroup("forget topic"),
-                atLeader(Feature.DELETE_TOPIC_PROGRESS, groups::deleteOffsets));
-        row(
+                leaderOnlyHandler(Feature.DELETE_TOPIC_PROGRESS, groups::deleteOffsets));
+        addRpc(
                 AdminGrpc.getDropFilterMethod(),
-                group(Action.MANAGE, DropFilterRequest::getGroup),
+                groupAccess(Action.MANAGE, DropFilterRequest::getGroup),
                 AuditRule.ofGroup("drop filter"),
-                atLeader(Feature.RETAINED_FILTERS, groups::dropFilter));
-        addUnaudited(
+                leaderOnlyHandler(Feature.RETAINED_FILTERS, groups::dropFilter));
+        addUnauditedRpc(
                 AdminGrpc.getDescribeGroupMethod(),
-                group(Action.DESCRIBE, DescribeGroupRequest::getName),
+                groupAccess(Action.DESCRIBE, DescribeGroupRequest::getName),
                 groups::describeGroup);
-        addUnaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.none(), groups::listGroups);
-        row(
+        addUnauditedRpc(AdminGrpc.getListGroupsMethod(), RequiredAccess.none(), groups::listGroups);
+        addRpc(
                 AdminGrpc.getSeekGroupMethod(),
                 // The response reveals the topic's start and end offsets, so it needs the permission to describe it.
                 RequiredAccess.permissions(request -> List.of(
-                        group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
-                        topic(Action.DESCRIBE, request.getTopic()))),
+                        groupAccess(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
+                        topicAccess(Action.DESCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("seek", SeekGroupRequest::getDryRun),
-                atLeader(Feature.DELIVERY_ATTEMPTS, new OffsetResetHandler(dependencies)::seek));
-        addUnaudited(
+                leaderOnlyHandler(Feature.DELIVERY_ATTEMPTS, new OffsetResetHandler(dependencies)::seek));
+        addUnauditedRpc(
                 AdminGrpc.getListClientsMethod(),
                 optionalGroupAccess(ListClientsRequest::getGroup),
-                atLeader(new ListClientsHandler(dependencies.leader().clients())::list));
+                leaderOnlyHandler(new ListClientsHandler(dependencies.leader().clients())::list));
 
         MessageSearchCommands messages =
                 new MessageSearchCommands(dependencies.topics(), dependencies.messages(), changes.auditor());
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getFindMessagesMethod(),
                 // A match by key, tag or SQL reveals message content, so it needs the subscribe permission.
                 RequiredAccess.permissions(
-                        request -> !request.getMessageId().isEmpty() || MessageSearchCommands.isInAllTopics(request)
+                        request -> !request.getMessageId().isEmpty() || MessageSearchCommands.searchesAllTopics(request)
                                 ? List.of()
                                 : conditionalPermissions(
-                                        topic(Action.DESCRIBE, request.getTopic()),
-                                        topic(Action.SUBSCRIBE, request.getTopic()),
+                                        topicAccess(Action.DESCRIBE, request.getTopic()),
+                                        topicAccess(Action.SUBSCRIBE, request.getTopic()),
                                         request.getKey(),
                                         request.getTags(),
                                         request.getSql())),
                 (request, call) -> messages.find(request, call.responses()));
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getExplainMessageMethod(),
                 optionalGroupAccess(ExplainMessageRequest::getGroup),
-                (request, call) -> messages.explain(request, call.responses()));
+                (request, call) -> messages.describeMessageHistory(request, call.responses()));
 
         DeadLetterHandler deadLetters = new DeadLetterHandler(dependencies);
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getListDeadLettersMethod(),
                 RequiredAccess.permissions(request -> conditionalPermissions(
-                        group(Action.DESCRIBE, request.getGroup()),
-                        group(Action.SUBSCRIBE, request.getGroup()),
+                        groupAccess(Action.DESCRIBE, request.getGroup()),
+                        groupAccess(Action.SUBSCRIBE, request.getGroup()),
                         request.getTags(),
                         request.getSql())),
                 deadLetters::list);
         RequiredAccess<RedriveRequest> toRedrive = RequiredAccess.permissions(request -> conditionalPermissions(
-                group(Action.MANAGE, request.getGroup()),
-                group(Action.SUBSCRIBE, request.getGroup()),
+                groupAccess(Action.MANAGE, request.getGroup()),
+                groupAccess(Action.SUBSCRIBE, request.getGroup()),
                 request.getTags(),
                 request.getSql()));
-        row(
+        addRpc(
                 AdminGrpc.getRedriveMethod(),
                 toRedrive,
                 AuditRule.ofGroup(AuditEventFormatter.REDRIVE_ACTION),
                 deadLetters::redrive);
-        row(
+        addRpc(
                 AdminGrpc.getRedriveToGroupMethod(),
                 toRedrive,
                 AuditRule.ofGroup(AuditEventFormatter.REDRIVE_TO_GROUP),
                 deadLetters::redriveToGroup);
-        row(
+        addRpc(
                 AdminGrpc.getBuryMessageMethod(),
                 // Moving a message to the dead-letter queue also requires the permission to read its topic. The move
                 // makes the whole message visible to all readers of that queue.
-                RequiredAccess.permissions(request ->
-                        List.of(group(Action.MANAGE, request.getGroup()), topic(Action.SUBSCRIBE, request.getTopic()))),
+                RequiredAccess.permissions(request -> List.of(
+                        groupAccess(Action.MANAGE, request.getGroup()),
+                        topicAccess(Action.SUBSCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("make a dead letter"),
                 deadLetters::moveToDlq);
 
         DelayedMessageHandler timers = new DelayedMessageHandler(dependencies, clock);
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getListTimersMethod(),
                 RequiredAccess.permissions(request -> request.getTopic().isEmpty()
                         ? List.of()
                         : conditionalPermissions(
-                                topic(Action.DESCRIBE, request.getTopic()),
-                                topic(Action.SUBSCRIBE, request.getTopic()),
+                                topicAccess(Action.DESCRIBE, request.getTopic()),
+                                topicAccess(Action.SUBSCRIBE, request.getTopic()),
                                 request.getKey())),
                 timers::list);
-        addUnaudited(AdminGrpc.getCountTimersMethod(), describeCluster(), timers::count);
-        row(
+        addUnauditedRpc(AdminGrpc.getCountTimersMethod(), describeClusterAccess(), timers::count);
+        addRpc(
                 AdminGrpc.getRecallTimerMethod(),
                 RequiredAccess.permissions(request -> permissionsOfHandle(request.getRecallHandle())),
                 AuditRule.of("recall message"),
                 timers::recall);
 
         TransactionHandler transactions = new TransactionHandler(dependencies, clock);
-        addUnaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::list);
-        row(
+        addUnauditedRpc(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::list);
+        addRpc(
                 AdminGrpc.getFinishTransactionMethod(),
                 RequiredAccess.permissions(request -> permissionsOfHandle(request.getTransactionId())),
                 AuditRule.of("end transaction"),
                 transactions::endTransaction);
 
         ReplicaAdminHandler replica = new ReplicaAdminHandler(dependencies, features, clock);
-        addUnaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
-        addUnaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
-        addMaintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
+        addUnauditedRpc(AdminGrpc.getDescribeReplicaMethod(), describeClusterAccess(), replica::describeReplica);
+        addUnauditedRpc(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
+        addMaintenanceRpc(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
 
         ProcessControlHandler controls = new ProcessControlHandler(dependencies.controls());
-        addMaintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
-        addMaintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
-        addMaintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
+        addMaintenanceRpc(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
+        addMaintenanceRpc(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
+        addMaintenanceRpc(AdminGrpc.getReloadMethod(), "reload configuration", controls::reloadConfig);
         // Requires a superuser, because logs and metrics name the topics, consumer groups and users of all tenants.
-        addUnaudited(AdminGrpc.getDiagnosticsMethod(), RequiredAccess.superuser(), controls::diagnostics);
+        addUnauditedRpc(AdminGrpc.getDiagnosticsMethod(), RequiredAccess.superuser(), controls::collectDiagnostics);
 
         RaftMembershipHandler replicas = new RaftMembershipHandler(dependencies, features);
-        row(
+        addRpc(
                 AdminGrpc.getChangeMembershipMethod(),
                 RequiredAccess.clusterSecret(),
                 AuditRule.bestEffort("change replicas", ChangeMembershipRequest::hasJudgeRemovalId),
                 replicas::changeMembership);
-        addMaintenance(AdminGrpc.getTransferLeadershipMethod(), "transfer leadership", replicas::transferLeadership);
-        addMaintenance(AdminGrpc.getHoldFeaturesMethod(), "hold feature level", features::capLevel);
-        row(
+        addMaintenanceRpc(AdminGrpc.getTransferLeadershipMethod(), "transfer leadership", replicas::transferLeadership);
+        addMaintenanceRpc(AdminGrpc.getHoldFeaturesMethod(), "hold feature level", features::capLevel);
+        addRpc(
                 AdminGrpc.getRaiseFeaturesMethod(),
                 RequiredAccess.clusterSecret(),
                 AuditRule.of("raise feature level"),
                 features::raiseLevel);
 
         BrokerGroupDrainHandler stages = new BrokerGroupDrainHandler(dependencies, clock);
-        row(
+        addRpc(
                 AdminGrpc.getChangeStageMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.of("change stage of broker group"),
-                atLeader(Feature.BROKER_GROUP_DRAIN, stages::changeStage));
+                leaderOnlyHandler(Feature.BROKER_GROUP_DRAIN, stages::changeLifecycleStage));
         // Requires a superuser, because the response names all topics and consumer groups.
-        addUnaudited(
-                AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeRemaining));
+        addUnauditedRpc(
+                AdminGrpc.getDescribeLeftMethod(),
+                RequiredAccess.superuser(),
+                leaderOnlyHandler(stages::describeRemainingData));
 
         BackupHandler backup = new BackupHandler(dependencies, peerClient);
-        row(
+        addRpc(
                 AdminGrpc.getChangeBackupMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.of("change backup"),
-                atLeader(Feature.BACKUP, backup::changeBackup));
-        addUnaudited(AdminGrpc.getProbeBackupStoreMethod(), RequiredAccess.clusterSecret(), backup::probeStore);
+                leaderOnlyHandler(Feature.BACKUP, backup::changeBackup));
+        addUnauditedRpc(AdminGrpc.getProbeBackupStoreMethod(), RequiredAccess.clusterSecret(), backup::probeStore);
 
         ClusterSettingsHandler settings = new ClusterSettingsHandler(dependencies, clock);
         UserSecretEncryptor secrets = new UserSecretEncryptor(dependencies.cluster());
-        addUnaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
-        row(
+        addUnauditedRpc(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
+        addRpc(
                 AdminGrpc.getReplaceSettingsMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.of("change cluster settings"),
                 settings::replace);
-        row(
+        addRpc(
                 AdminGrpc.getListMissingRightsMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.bestEffort("forget missing rights", request -> !request.getForget()),
                 settings::listMissingPermissions);
         // Not audited, because this RPC only encrypts a value and changes no state.
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getSealSecretMethod(),
                 RequiredAccess.superuser(),
                 (request, call) -> call.respond(secrets.encrypt(request, AdminCaller.current())));
         // Needs no permission, because it describes only the caller.
-        addUnaudited(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.none(), settings::describeCaller);
+        addUnauditedRpc(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.none(), settings::describeCaller);
 
-        addUnaudited(AdminGrpc.getListChangesMethod(), RequiredAccess.superuser(), changes::list);
+        addUnauditedRpc(AdminGrpc.getListChangesMethod(), RequiredAccess.superuser(), changes::list);
         // RPCs between servers.
-        addUnaudited(
+        addUnauditedRpc(
                 AdminGrpc.getListChangedSettingsMethod(),
                 RequiredAccess.clusterSecret(),
-                new SettingsSyncHandler(dependencies)::list);
-        addUnaudited(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
-        addUnaudited(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
+                new SettingsSyncHandler(dependencies)::listSettings);
+        addUnauditedRpc(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
+        addUnauditedRpc(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
             dependencies.stops().receive(report);
             call.respond(ReportStopResponse.getDefaultInstance());
         });
     }
 
-    private <Q, A> void row(
+    private <Q, A> void addRpc(
             MethodDescriptor<Q, A> method,
             RequiredAccess<Q> access,
             AuditRule<Q> audit,
             BiConsumer<Q, AdminCall<A>> responses) {
-        rows.put(method.getFullMethodName(), new RpcPolicy<>(access, audit));
+        policiesByMethod.put(method.getFullMethodName(), new RpcPolicy<>(access, audit));
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, caller) -> {
             AdminCall<A> call = new AdminCall<>(dependencies, peerClient, method, request, caller);
-            call.runOnTarget(() -> responses.accept(request, call));
+            call.runOnTargetReplica(() -> responses.accept(request, call));
         }));
     }
 
     /** Adds an RPC that is not recorded in the audit log. */
-    private <Q, A> void addUnaudited(
+    private <Q, A> void addUnauditedRpc(
             MethodDescriptor<Q, A> method, RequiredAccess<Q> access, BiConsumer<Q, AdminCall<A>> responses) {
-        row(method, access, AuditRule.none(), responses);
+        addRpc(method, access, AuditRule.none(), responses);
     }
 
     /** Adds an RPC that needs the cluster secret, and that runs even if the audit log cannot record it. */
-    private <Q, A> void addMaintenance(
+    private <Q, A> void addMaintenanceRpc(
             MethodDescriptor<Q, A> method, String action, BiConsumer<Q, AdminCall<A>> responses) {
-        row(method, RequiredAccess.clusterSecret(), AuditRule.bestEffort(action), responses);
+        addRpc(method, RequiredAccess.clusterSecret(), AuditRule.bestEffort(action), responses);
     }
 
     ServerServiceDefinition service() {
@@ -363,9 +366,9 @@ final class AdminRpcTable {
     }
 
     @SuppressWarnings("unchecked") // The cast is safe: each row is stored under its own RPC.
-    <Q> RpcPolicy<Q> row(MethodDescriptor<Q, ?> method) {
-        return (RpcPolicy<Q>)
-                Optional.ofNullable(rows.get(method.getFullMethodName())).orElseThrow();
+    <Q> RpcPolicy<Q> policyOf(MethodDescriptor<Q, ?> method) {
+        return (RpcPolicy<Q>) Optional.ofNullable(policiesByMethod.get(method.getFullMethodName()))
+                .orElseThrow();
     }
 
     /**
@@ -373,7 +376,7 @@ final class AdminRpcTable {
      *
      * @param created returns the names of the topics or consumer groups that a request may create
      */
-    private static <Q, A> BiConsumer<Q, AdminCall<A>> withinQuota(
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> withQuotaCheck(
             Resource resource, Function<Q, List<String>> created, BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> {
             if (created.apply(request).stream().noneMatch(name -> call.rejectIfOverQuota(resource, name))) {
@@ -387,12 +390,13 @@ final class AdminRpcTable {
     }
 
     /** Wraps a handler so that it runs on the leader. */
-    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(BiConsumer<Q, AdminCall<A>> responses) {
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> leaderOnlyHandler(BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> call.runOnLeader(() -> responses.accept(request, call));
     }
 
     /** Wraps a handler so that it runs on the leader, and rejects requests until the feature is enabled. */
-    private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(Feature since, BiConsumer<Q, AdminCall<A>> responses) {
+    private static <Q, A> BiConsumer<Q, AdminCall<A>> leaderOnlyHandler(
+            Feature since, BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> {
             if (!call.rejectIfDisabled(since)) {
                 call.runOnLeader(() -> responses.accept(request, call));
@@ -400,17 +404,17 @@ final class AdminRpcTable {
         };
     }
 
-    private static <Q> RequiredAccess<Q> topic(Action action, Function<Q, String> name) {
-        return RequiredAccess.permissions(request -> List.of(topic(action, name.apply(request))));
+    private static <Q> RequiredAccess<Q> topicAccess(Action action, Function<Q, String> name) {
+        return RequiredAccess.permissions(request -> List.of(topicAccess(action, name.apply(request))));
     }
 
-    private static <Q> RequiredAccess<Q> group(Action action, Function<Q, String> name) {
-        return RequiredAccess.permissions(request -> List.of(group(action, name.apply(request))));
+    private static <Q> RequiredAccess<Q> groupAccess(Action action, Function<Q, String> name) {
+        return RequiredAccess.permissions(request -> List.of(groupAccess(action, name.apply(request))));
     }
 
     private static <Q> RequiredAccess<Q> optionalGroupAccess(Function<Q, String> name) {
         return RequiredAccess.permissions(request ->
-                name.apply(request).isEmpty() ? List.of() : List.of(group(Action.DESCRIBE, name.apply(request))));
+                name.apply(request).isEmpty() ? List.of() : List.of(groupAccess(Action.DESCRIBE, name.apply(request))));
     }
 
     /**
@@ -434,15 +438,15 @@ final class AdminRpcTable {
         });
     }
 
-    private static <Q> RequiredAccess<Q> describeCluster() {
+    private static <Q> RequiredAccess<Q> describeClusterAccess() {
         return RequiredAccess.permissions(request -> List.of(AccessPermission.DESCRIBE_CLUSTER));
     }
 
-    private static AccessPermission topic(Action action, String name) {
+    private static AccessPermission topicAccess(Action action, String name) {
         return new AccessPermission(action, Resource.TOPIC, name, false);
     }
 
-    private static AccessPermission group(Action action, String name) {
+    private static AccessPermission groupAccess(Action action, String name) {
         return new AccessPermission(action, Resource.GROUP, name, false);
     }
 
@@ -465,7 +469,7 @@ final class AdminRpcTable {
                 .filter(known -> known.brokerGroup().equals(dependencies.groupName()))
                 .map(known -> dependencies
                         .topics()
-                        .topicOrDeleted(known.topicId())
+                        .topicIncludingDeleted(known.topicId())
                         .map(TopicView::name)
                         .map(AdminRpcTable::managePermissions)
                         .orElse(List.of(AccessPermission.MANAGE_CLUSTER)))
@@ -478,7 +482,7 @@ final class AdminRpcTable {
      * topic exists.
      */
     private static List<AccessPermission> managePermissions(String topic) {
-        AccessPermission permission = topic(Action.MANAGE, topic);
+        AccessPermission permission = topicAccess(Action.MANAGE, topic);
         return AdminCaller.current().canSeeTopic(topic)
                 ? List.of(permission)
                 : List.of(AccessPermission.MANAGE_CLUSTER, permission);

@@ -16,7 +16,7 @@ final class AuditEventDeduplicator {
     private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final int EVENTS_MAX = 100;
 
-    private record ReusableEvent(String changeKey, List<Long> eventNumbers, long nanos) {}
+    private record ReusableEvent(String changeKey, List<Long> eventNumbers, long timestampNanos) {}
 
     /** Each caller's latest audit event. It is reused if the caller repeats the same admin change. */
     private final Map<String, ReusableEvent> latestByCaller = new LinkedHashMap<>();
@@ -27,13 +27,13 @@ final class AuditEventDeduplicator {
      */
     synchronized List<Long> onChangeStarted(String caller, String change, long nowNanos) {
         ReusableEvent latest = latestByCaller.remove(caller);
-        return latest != null && latest.changeKey.equals(change) && nowNanos - latest.nanos <= WINDOW_NANOS
+        return latest != null && latest.changeKey.equals(change) && nowNanos - latest.timestampNanos <= WINDOW_NANOS
                 ? latest.eventNumbers
                 : List.of();
     }
 
     /** Records that the caller may repeat a finished change without creating another audit event. */
-    synchronized void allowReuse(String caller, String change, List<Long> numbers, long nowNanos) {
+    synchronized void allowEventReuse(String caller, String change, List<Long> numbers, long nowNanos) {
         latestByCaller.remove(caller);
         if (latestByCaller.size() == EVENTS_MAX) {
             latestByCaller.remove(latestByCaller.keySet().iterator().next());

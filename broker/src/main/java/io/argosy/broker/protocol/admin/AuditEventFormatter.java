@@ -31,11 +31,12 @@ final class AuditEventFormatter {
      * Defines which requests of an RPC are audited, and how they are described.
      *
      * @param action the name of the action, such as "create topic"; empty for a read-only RPC
-     * @param names maps each request field that names the changed resource to a prefix such as "topic:"
-     * @param optional whether the request is executed even if no leader can record the audit event
+     * @param resourcePrefixesByField maps each request field that names the changed resource to a prefix such as "topic:"
+     * @param auditOptional whether the request is executed even if no leader can record the audit event
      * @param readOnly tests whether a request is read-only, such as a dry run
      */
-    record AuditRule<Q>(String action, Map<String, String> names, boolean optional, Predicate<Q> readOnly) {
+    record AuditRule<Q>(
+            String action, Map<String, String> resourcePrefixesByField, boolean auditOptional, Predicate<Q> readOnly) {
 
         /** Returns the rule for RPCs that are not audited: read-only RPCs and RPCs between servers. */
         static <Q> AuditRule<Q> none() {
@@ -85,7 +86,7 @@ final class AuditEventFormatter {
      * @param resource the changed resource, or empty if the request names none
      * @param details one text for each audit event of the request; never empty
      */
-    record AuditText(String action, String resource, List<String> details, boolean optional) {
+    record AuditText(String action, String resource, List<String> details, boolean auditOptional) {
 
         /**
          * Returns a key that identifies the admin change, so that repeated requests can share one audit event. The key
@@ -126,12 +127,12 @@ final class AuditEventFormatter {
         Message request = (Message) asked;
         List<String> details = request instanceof ReplaceSettingsRequest replace
                 ? ClusterSettingsDiff.describeChanges(settings.current(), replace.getTable())
-                : List.of(details(request, note.names.keySet()));
+                : List.of(details(request, note.resourcePrefixesByField.keySet()));
         return Optional.of(new AuditText(
                 note.action,
-                truncate(resource(request, note.names)),
+                truncate(resource(request, note.resourcePrefixesByField)),
                 details.isEmpty() ? List.of("") : details,
-                note.optional));
+                note.auditOptional));
     }
 
     /** Extracts the status to record in the audit log from a response. */
@@ -164,11 +165,13 @@ final class AuditEventFormatter {
                         // Omit the request's timestamp, because the audit event has its own.
                         && !field.getKey().getName().equals("changed_millis")
                         && !without.contains(field.getKey().getName()))
-                .map(field -> field.getKey().getName().replace('_', ' ') + ' ' + truncate(value(field.getValue())))
+                .map(field -> field.getKey().getName().replace('_', ' ')
+                        + ' '
+                        + truncate(formatValueOrList(field.getValue())))
                 .collect(Collectors.joining(", "));
     }
 
-    private static String value(Object value) {
+    private static String formatValueOrList(Object value) {
         if (value instanceof List<?> values) {
             return values.stream()
                     .limit(CHARS_MAX)

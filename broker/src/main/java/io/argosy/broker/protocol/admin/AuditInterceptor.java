@@ -32,28 +32,28 @@ final class AuditInterceptor implements ServerInterceptor {
 
     private static final Logger log = LoggerFactory.getLogger(AuditInterceptor.class);
 
-    private final AuditRecorder changes;
+    private final AuditRecorder auditRecorder;
     private final AuditEventDeduplicator deduplicator = new AuditEventDeduplicator();
     private final AdminRpcTable rpcTable;
     private final AuditEventFormatter formatter;
-    private final ServerInterceptor threads;
+    private final ServerInterceptor threadPoolInterceptor;
     private final LongSupplier nanoClock;
 
     /**
      * Creates the interceptor.
      *
-     * @param threads an interceptor that moves a call to the admin thread pool, where both auditing and execution run
+     * @param threadPoolInterceptor an interceptor that moves a call to the admin thread pool, where both auditing and execution run
      */
     AuditInterceptor(
-            AuditRecorder changes,
+            AuditRecorder auditRecorder,
             AdminRpcTable rpcTable,
             AuditEventFormatter formatter,
-            ServerInterceptor threads,
+            ServerInterceptor threadPoolInterceptor,
             LongSupplier nanoClock) {
-        this.changes = changes;
+        this.auditRecorder = auditRecorder;
         this.rpcTable = rpcTable;
         this.formatter = formatter;
-        this.threads = threads;
+        this.threadPoolInterceptor = threadPoolInterceptor;
         this.nanoClock = nanoClock;
     }
 
@@ -62,19 +62,20 @@ final class AuditInterceptor implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         AdminCaller operator = AdminCaller.current();
         if (operator.isForwarded()
-                || !rpcTable.row(call.getMethodDescriptor()).audit().isMutating()
-                || !changes.isEnabled()) {
-            return threads.interceptCall(call, headers, next);
+                || !rpcTable.policyOf(call.getMethodDescriptor()).audit().isMutating()
+                || !auditRecorder.isEnabled()) {
+            return threadPoolInterceptor.interceptCall(call, headers, next);
         }
         // The call is dispatched to the admin thread pool twice: first to record the audit event, and then to execute
         // the command.
-        return threads.interceptCall(call, headers, (taken, same) -> startAuditedCall(operator, taken, same, next));
+        return threadPoolInterceptor.interceptCall(
+                call, headers, (taken, same) -> startAuditedCall(operator, taken, same, next));
     }
 
     private <Q, A> ServerCall.Listener<Q> startAuditedCall(
             AdminCaller operator, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         OutcomeRecordingCall<Q, A> recording = new OutcomeRecordingCall<>(call);
-        return new SimpleForwardingServerCallListener<>(threads.interceptCall(recording, headers, next)) {
+        return new SimpleForwardingServerCallListener<>(threadPoolInterceptor.interceptCall(recording, headers, next)) {
             private @Nullable Q request;
 
             @Override
@@ -87,7 +88,8 @@ final class AuditInterceptor implements ServerInterceptor {
             public void onHalfClose() {
                 Optional<AuditText> text = request == null
                         ? Optional.empty() // The handler rejects a call without a request.
-                        : formatter.of(rpcTable.row(call.getMethodDescriptor()).audit(), request);
+                        : formatter.of(
+                                rpcTable.policyOf(call.getMethodDescriptor()).audit(), request);
                 if (text.isEmpty()) {
                     super.onHalfClose();
                     return;
@@ -98,13 +100,13 @@ final class AuditInterceptor implements ServerInterceptor {
                 List<Long> reused =
                         deduplicator.onChangeStarted(caller, text.get().changeKey(), nanoClock.getAsLong());
                 recording.eventNumbers.addAll(reused);
-                recordRemaining(operator, recording, running, change);
+                recordRemainingEventsAndExecute(operator, recording, running, change);
             }
         };
     }
 
     /** Records, in order, the audit events that the call does not have yet, and then executes the change. */
-    private void recordRemaining(
+    private void recordRemainingEventsAndExecute(
             AdminCaller operator, OutcomeRecordingCall<?, ?> call, AuditedChange audited, Runnable change) {
         int part = call.eventNumbers.size();
         if (part == audited.text.details().size()) {
@@ -113,11 +115,11 @@ final class AuditInterceptor implements ServerInterceptor {
             return;
         }
         ChangeNote note = auditEvent(operator, call.getMethodDescriptor(), audited.text, part);
-        var unused = changes.recordForwarded(note).thenAccept(response -> {
+        var unused = auditRecorder.recordForwarded(note).thenAccept(response -> {
             if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
                 call.eventNumbers.add(response.getNumber());
-                recordRemaining(operator, call, audited, change);
-            } else if (audited.text.optional()) {
+                recordRemainingEventsAndExecute(operator, call, audited, change);
+            } else if (audited.text.auditOptional()) {
                 log.warn(
                         "an administrative change is recorded only in the broker log, not in the audit log cause={}",
                         response.getStatus().getMessage());
@@ -176,19 +178,21 @@ final class AuditInterceptor implements ServerInterceptor {
                     : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
             runningChange
                     .filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isMultiStep())
-                    .ifPresent(change -> deduplicator.allowReuse(
+                    .ifPresent(change -> deduplicator.allowEventReuse(
                             change.caller, change.text.changeKey(), eventNumbers, nanoClock.getAsLong()));
             for (long about : eventNumbers) {
-                var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(response -> {
-                    if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
-                        log.warn(
-                                "cannot record the outcome of an administrative change in the audit log change={}"
-                                        + " outcome={} cause={}",
-                                about,
-                                outcome.getCode(),
-                                response.getStatus().getMessage());
-                    }
-                });
+                var unused = auditRecorder
+                        .recordOutcome(about, outcome(outcome))
+                        .thenAccept(response -> {
+                            if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
+                                log.warn(
+                                        "cannot record the outcome of an administrative change in the audit log change={}"
+                                                + " outcome={} cause={}",
+                                        about,
+                                        outcome.getCode(),
+                                        response.getStatus().getMessage());
+                            }
+                        });
             }
             super.close(end, trailers);
         }

@@ -158,7 +158,7 @@ public final class AuditRecorder {
                         .whenComplete((response, failure) -> noted.complete(
                                 failure == null
                                         ? response
-                                        : rejected(AdminResponses.status(
+                                        : rejectionResponse(AdminResponses.status(
                                                 AdminCode.ADMIN_CODE_NO_LEADER,
                                                 "nothing was changed because the leader did not respond: "
                                                         + AdminResponses.cause(failure)))));
@@ -175,10 +175,10 @@ public final class AuditRecorder {
     }
 
     private void propose(NoteChangeRequest request, Consumer<Outcome<Long>> listener) {
-        dependencies.leader().proposer().propose(command(request), Long.class, listener);
+        dependencies.leader().proposer().propose(toCommand(request), Long.class, listener);
     }
 
-    private RecordAuditEvent command(NoteChangeRequest request) {
+    private RecordAuditEvent toCommand(NoteChangeRequest request) {
         ByteBuffer content = request.getContent().asReadOnlyByteBuffer();
         if (request.getAbout() != RecordAuditEvent.NEW_EVENT || !recordsAllKinds()) {
             return new RecordAuditEvent(clock.millis(), request.getAbout(), content);
@@ -239,12 +239,12 @@ public final class AuditRecorder {
                     .build();
         }
         if (outcome instanceof Outcome.Busy<Long> busy) {
-            return rejected(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
+            return rejectionResponse(AdminResponses.failedPrecondition(busy.reason() + "; try again in a moment"));
         }
-        return rejected(AdminResponses.noLeader(dependencies.groupName()));
+        return rejectionResponse(AdminResponses.noLeader(dependencies.groupName()));
     }
 
-    private static NoteChangeResponse rejected(AdminStatus reason) {
+    private static NoteChangeResponse rejectionResponse(AdminStatus reason) {
         return NoteChangeResponse.newBuilder().setStatus(reason).build();
     }
 
@@ -255,7 +255,7 @@ public final class AuditRecorder {
                 : request.getKindsList();
         List<AuditEvent> found = dependencies
                 .state()
-                .changes()
+                .auditLog()
                 .newestEvents(
                         request.getBefore(),
                         request.getSinceMillis(),

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
 /** Handles the admin requests that change the continuous backup. */
 final class BackupHandler {
 
-    private static final Duration WINDOW_MIN = Duration.ofMinutes(1);
-    private static final Duration WINDOW_MAX = Duration.ofDays(3650);
+    private static final Duration RESTORE_WINDOW_MIN = Duration.ofMinutes(1);
+    private static final Duration RESTORE_WINDOW_MAX = Duration.ofDays(3650);
 
     private final AdminDependencies dependencies;
     private final PeerAdminClient peers;
@@ -47,7 +47,8 @@ final class BackupHandler {
             call.end(AdminResponses.invalid("this broker does not know the requested change of the backup"));
             return;
         }
-        if (!window.isZero() && (window.compareTo(WINDOW_MIN) < 0 || window.compareTo(WINDOW_MAX) > 0)) {
+        if (!window.isZero()
+                && (window.compareTo(RESTORE_WINDOW_MIN) < 0 || window.compareTo(RESTORE_WINDOW_MAX) > 0)) {
             call.end(AdminResponses.invalid("the backup window must be from 1m to 3650d"));
             return;
         }
@@ -57,7 +58,7 @@ final class BackupHandler {
                         this::probeOtherReplicas)
                 .whenComplete((outcome, failure) -> {
                     if (failure != null) {
-                        call.end(failed(failure));
+                        call.end(failureStatus(failure));
                     } else if (outcome instanceof Outcome.Done<Optional<String>> done) {
                         call.respond(ChangeBackupResponse.newBuilder()
                                 .setStatus(statusOf(done.result()))
@@ -73,7 +74,7 @@ final class BackupHandler {
         return problem.map(AdminResponses::failedPrecondition).orElse(AdminResponses.OK);
     }
 
-    private static AdminStatus failed(Throwable failure) {
+    private static AdminStatus failureStatus(Throwable failure) {
         return AdminResponses.failedPrecondition("cannot check the backup store: " + AdminResponses.cause(failure));
     }
 
@@ -133,6 +134,7 @@ final class BackupHandler {
         }
         StoreProbe probe = archiver.probe();
         var unused = probe.probeAsFollower(id)
-                .whenComplete((problem, failure) -> call.end(failure == null ? statusOf(problem) : failed(failure)));
+                .whenComplete(
+                        (problem, failure) -> call.end(failure == null ? statusOf(problem) : failureStatus(failure)));
     }
 }

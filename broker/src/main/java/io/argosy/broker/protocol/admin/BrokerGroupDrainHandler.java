@@ -17,7 +17,7 @@ import java.time.InstantSource;
 final class BrokerGroupDrainHandler {
     private final AdminDependencies dependencies;
     private final InstantSource clock;
-    private final BrokerGroupLifecycle stage;
+    private final BrokerGroupLifecycle lifecycle;
 
     /** The index of the last applied entry, or 0 before the first. */
     private volatile long appliedIndex;
@@ -25,7 +25,7 @@ final class BrokerGroupDrainHandler {
     BrokerGroupDrainHandler(AdminDependencies dependencies, InstantSource clock) {
         this.dependencies = dependencies;
         this.clock = clock;
-        this.stage = dependencies.topics().lifecycle();
+        this.lifecycle = dependencies.topics().lifecycle();
         dependencies
                 .state()
                 .machine()
@@ -33,7 +33,7 @@ final class BrokerGroupDrainHandler {
                         appliedIndex = entries.get(entries.size() - 1).index());
     }
 
-    void describeRemaining(DescribeLeftRequest request, AdminCall<DescribeLeftResponse> call) {
+    void describeRemainingData(DescribeLeftRequest request, AdminCall<DescribeLeftResponse> call) {
         call.respond(remainingData());
     }
 
@@ -43,9 +43,9 @@ final class BrokerGroupDrainHandler {
                 dependencies.leader().clients().subscriptionsByGroup(),
                 dependencies.groupName(),
                 DelayedMessageHandler.LOOKUPS_MAX);
-        long knownMillis = stage.propagatedMillis();
+        long knownMillis = lifecycle.routePropagationEndMillis();
         long producers =
-                stage.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producerCount() : 0;
+                lifecycle.current() == BrokerGroupStage.LEAVING && clock.millis() < knownMillis ? producerCount() : 0;
         if (producers > 0) {
             left.addLeft(Left.newBuilder()
                     .setKind(Left.Kind.OLD_ROUTES)
@@ -53,7 +53,7 @@ final class BrokerGroupDrainHandler {
                     .setUntilMillis(knownMillis));
         }
         return left.setStatus(AdminResponses.OK)
-                .setLeaving(stage.current() == BrokerGroupStage.LEAVING)
+                .setLeaving(lifecycle.current() == BrokerGroupStage.LEAVING)
                 .build();
     }
 
@@ -64,29 +64,30 @@ final class BrokerGroupDrainHandler {
                 .count();
     }
 
-    void changeStage(ChangeStageRequest request, AdminCall<ChangeStageResponse> call) {
+    void changeLifecycleStage(ChangeStageRequest request, AdminCall<ChangeStageResponse> call) {
         switch (request.getStage()) {
-            case BROKER_GROUP_STAGE_SERVING -> propose(BrokerGroupStage.SERVING, 0, call);
-            case BROKER_GROUP_STAGE_LEAVING -> propose(BrokerGroupStage.LEAVING, 0, call);
-            case BROKER_GROUP_STAGE_GONE -> remove(call);
+            case BROKER_GROUP_STAGE_SERVING -> proposeLifecycleStage(BrokerGroupStage.SERVING, 0, call);
+            case BROKER_GROUP_STAGE_LEAVING -> proposeLifecycleStage(BrokerGroupStage.LEAVING, 0, call);
+            case BROKER_GROUP_STAGE_GONE -> removeBrokerGroupIfEmpty(call);
             case BROKER_GROUP_STAGE_UNSPECIFIED, UNRECOGNIZED ->
                 call.end(AdminResponses.invalid(
                         "the request does not specify whether to drain, undrain or remove the broker group"));
         }
     }
 
-    private void remove(AdminCall<ChangeStageResponse> call) {
+    private void removeBrokerGroupIfEmpty(AdminCall<ChangeStageResponse> call) {
         // Read the applied index before checking that the broker group is empty, so that the check covers at least all
         // entries up to that index.
         long emptyAtIndex = appliedIndex;
         if (remainingData().getLeftCount() > 0) {
             call.end(rejection("is not drained yet: run 'argosy broker-group list' to see what remains"));
         } else {
-            propose(BrokerGroupStage.GONE, emptyAtIndex, call);
+            proposeLifecycleStage(BrokerGroupStage.GONE, emptyAtIndex, call);
         }
     }
 
-    private void propose(BrokerGroupStage wanted, long emptyAtIndex, AdminCall<ChangeStageResponse> call) {
+    private void proposeLifecycleStage(
+            BrokerGroupStage wanted, long emptyAtIndex, AdminCall<ChangeStageResponse> call) {
         call.propose(new SetBrokerGroupStage(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
             ChangeStageResponse.Builder response = ChangeStageResponse.newBuilder();
             if (now == wanted) {

@@ -46,10 +46,10 @@ final class ChangeSimulation {
     /** The topics that exist now and are not deleted yet, with their planned settings. */
     private final Map<String, TopicView> topics = new HashMap<>();
 
-    private final Map<String, Long> reservedByPrefix = new HashMap<>();
+    private final Map<String, Long> reservedBytesByNamespacePrefix = new HashMap<>();
     private final Set<String> deletedGroups = new HashSet<>();
-    private final Map<String, Integer> changesByTopic = new HashMap<>();
-    private long queues;
+    private final Map<String, Integer> changeCountsByTopic = new HashMap<>();
+    private long totalQueueCount;
     private @Nullable List<TopicBacklog> cachedBacklogs;
 
     private ChangeSimulation(
@@ -63,20 +63,20 @@ final class ChangeSimulation {
         this.quotas = new CreationQuotaForecast(dependencies.quotas(), caller.user(), planned);
         NamespaceReserves namespaces = planned.map(NamespaceReserves::of)
                 .orElseGet(dependencies.leader().reserves()::namespaces);
-        this.reserves = new TopicReserveAdmission(dependencies, () -> namespaces, () -> reservedByPrefix);
+        this.reserves = new TopicReserveAdmission(dependencies, () -> namespaces, () -> reservedBytesByNamespacePrefix);
         for (TopicView topic : dependencies.topics().all()) {
             topics.put(topic.name(), topic);
-            count(topic.name(), topic.queueCount(), topic.reserveBytes());
+            addToTotals(topic.name(), topic.queueCount(), topic.reserveBytes());
         }
     }
 
-    static List<AccessPermission> permissions(CheckChangesRequest request) {
+    static List<AccessPermission> requiredPermissions(CheckChangesRequest request) {
         return request.getChangesList().stream()
-                .flatMap(ChangeSimulation::permissions)
+                .flatMap(ChangeSimulation::requiredPermissions)
                 .toList();
     }
 
-    private static Stream<AccessPermission> permissions(PlannedChange change) {
+    private static Stream<AccessPermission> requiredPermissions(PlannedChange change) {
         return switch (change.getChangeCase()) {
             case TOPIC -> managePermission(Resource.TOPIC, change.getTopic().getName());
             case SPREAD ->
@@ -103,11 +103,11 @@ final class ChangeSimulation {
             AdminCall<CheckChangesResponse> call) {
         Optional<ClusterSettings> planned = Optional.of(request.getSettings()).filter(any -> request.hasSettings());
         if (call.rejectIfInvalid(
-                        Optional.of("at most " + TopicLimits.CHECKED_CHANGES_MAX + " changes can be checked at once")
-                                .filter(any -> request.getChangesCount() > TopicLimits.CHECKED_CHANGES_MAX))
+                        Optional.of("at most " + TopicLimits.DRY_RUN_CHANGES_MAX + " changes can be checked at once")
+                                .filter(any -> request.getChangesCount() > TopicLimits.DRY_RUN_CHANGES_MAX))
                 || call.rejectIfInvalid(planned.flatMap(settings -> settingsProblem(settings, call.caller())))
-                || call.failsPrecondition(
-                        dependencies.leader().proposer().fence().problem())) {
+                || call.rejectIfPreconditionFails(
+                        dependencies.leader().proposer().fence().closedReason())) {
             return;
         }
         ChangeSimulation simulation = new ChangeSimulation(dependencies, clock, call.caller(), planned);
@@ -131,7 +131,9 @@ final class ChangeSimulation {
     private Optional<String> apply(PlannedChange change) {
         return switch (change.getChangeCase()) {
             case TOPIC -> putTopic(change.getTopic(), List.of());
-            case SPREAD -> TopicHandler.spreadProblem(change.getSpread()).or(() -> spreadTopic(change.getSpread()));
+            case SPREAD ->
+                TopicHandler.validateTopicExtension(change.getSpread())
+                        .or(() -> extendTopicToBrokerGroup(change.getSpread()));
             case GROUP ->
                 groups.settingsProblem(change.getGroup())
                         .or(() -> quotas.addGroups(List.of(change.getGroup().getName())));
@@ -141,7 +143,7 @@ final class ChangeSimulation {
         };
     }
 
-    private Optional<String> spreadTopic(SpreadTopicRequest request) {
+    private Optional<String> extendTopicToBrokerGroup(SpreadTopicRequest request) {
         return putTopic(
                 AlterTopicRequest.newBuilder()
                         .setName(request.getName())
@@ -156,7 +158,7 @@ final class ChangeSimulation {
 
     private Optional<String> putTopic(AlterTopicRequest request, List<String> readers) {
         String name = request.getName();
-        if (changesByTopic.merge(name, 1, Integer::sum) > CHANGES_PER_TOPIC_MAX) {
+        if (changeCountsByTopic.merge(name, 1, Integer::sum) > CHANGES_PER_TOPIC_MAX) {
             return Optional.of("at most " + CHANGES_PER_TOPIC_MAX + " changes of one topic can be checked at once");
         }
         Optional<TopicView> current = Optional.ofNullable(topics.get(name));
@@ -165,27 +167,27 @@ final class ChangeSimulation {
         int addedQueues = queueCount - current.map(TopicView::queueCount).orElse(0);
         long currentBytes = current.map(TopicView::reserveBytes).orElse(0L);
         long bytes = request.hasReserveBytes() ? request.getReserveBytes() : currentBytes;
-        FullLogPolicy whenFull = TopicProtoConverter.whenFull(request.getWhenFull())
+        FullLogPolicy whenFull = TopicProtoConverter.toFullLogPolicy(request.getWhenFull())
                 .or(() -> current.map(TopicView::whenFull))
                 .orElse(FullLogPolicy.DELETE_OLDEST);
         var refuse = new RefuseBacklogAdmission(dependencies, caller, this::backlogs);
         Optional<String> problem = TopicHandler.limitsProblem(request, current)
-                .or(() -> bytes == currentBytes ? Optional.empty() : reserveProblem(name, currentBytes, bytes))
-                .or(() -> current.flatMap(topic -> refuse.alterProblem(topic, whenFull, bytes)))
+                .or(() -> bytes == currentBytes ? Optional.empty() : validateReserveBytes(name, currentBytes, bytes))
+                .or(() -> current.flatMap(topic -> refuse.checkTopicChange(topic, whenFull, bytes)))
                 .or(() -> Optional.of(TopicHandler.TOO_MANY_QUEUES.getMessage())
-                        .filter(any -> queues + addedQueues > TopicTable.GROUP_QUEUES_MAX))
+                        .filter(any -> totalQueueCount + addedQueues > TopicTable.BROKER_GROUP_QUEUES_MAX))
                 // This check comes last, because it also counts the topic.
                 .or(() -> quotas.addTopic(name, queueCount, readers));
         if (problem.isEmpty()) {
             current.ifPresent(topic -> topics.put(name, topic.withStorageSettings(queueCount, whenFull, bytes)));
-            count(name, addedQueues, bytes - currentBytes);
+            addToTotals(name, addedQueues, bytes - currentBytes);
         }
         return problem;
     }
 
-    private Optional<String> reserveProblem(String name, long currentBytes, long bytes) {
+    private Optional<String> validateReserveBytes(String name, long currentBytes, long bytes) {
         return TopicReserveAdmission.rangeProblem(bytes)
-                .or(() -> reserves.permissions(name, bytes).stream()
+                .or(() -> reserves.requiredPermissions(name, bytes).stream()
                         .flatMap(needed ->
                                 caller.missingPermission(needed.action(), needed.resource(), needed.name()).stream())
                         .findFirst()
@@ -198,7 +200,7 @@ final class ChangeSimulation {
         if (topic == null) {
             return Optional.of(TopicHandler.noSuchTopic(name).getMessage());
         }
-        count(name, -topic.queueCount(), -topic.reserveBytes());
+        addToTotals(name, -topic.queueCount(), -topic.reserveBytes());
         quotas.deleteTopic(name);
         return Optional.empty();
     }
@@ -212,10 +214,10 @@ final class ChangeSimulation {
         return problem;
     }
 
-    private void count(String topic, int addedQueues, long addedReserveBytes) {
-        queues += addedQueues;
+    private void addToTotals(String topic, int addedQueues, long addedReserveBytes) {
+        totalQueueCount += addedQueues;
         if (addedReserveBytes != 0) {
-            reservedByPrefix.merge(Namespaces.prefixOf(topic), addedReserveBytes, Long::sum);
+            reservedBytesByNamespacePrefix.merge(Namespaces.prefixOf(topic), addedReserveBytes, Long::sum);
         }
     }
 

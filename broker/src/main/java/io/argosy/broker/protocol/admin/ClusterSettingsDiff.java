@@ -27,7 +27,7 @@ import java.util.Set;
 public final class ClusterSettingsDiff {
 
     /** The parts grow when there would be more than about this many, because each part costs two Raft commits. */
-    private static final int TARGET_PART_COUNT = 16;
+    private static final int TARGET_AUDIT_EVENT_COUNT = 16;
 
     private final List<String> changes = new ArrayList<>();
 
@@ -44,7 +44,7 @@ public final class ClusterSettingsDiff {
         List<String> changes = changes(before, after);
         int totalChars =
                 changes.stream().mapToInt(change -> change.length() + 2).sum();
-        int partCharsMax = Math.max(AuditEventFormatter.CHARS_MAX, totalChars / TARGET_PART_COUNT);
+        int partCharsMax = Math.max(AuditEventFormatter.CHARS_MAX, totalChars / TARGET_AUDIT_EVENT_COUNT);
         for (String change : changes) {
             int last = parts.size() - 1;
             if (last >= 0 && parts.get(last).length() + 2 + change.length() <= partCharsMax) {
@@ -75,7 +75,7 @@ public final class ClusterSettingsDiff {
 
     private void compare(ClusterSettings before, ClusterSettings after) {
         if (before.getAccess() != after.getAccess()) {
-            changes.add("access " + label(after.getAccess()));
+            changes.add("access " + formatAccessMode(after.getAccess()));
         }
         if (before.getSignaturesEnd() != after.getSignaturesEnd()) {
             changes.add(after.getSignaturesEnd() ? "signatures end" : "signatures do not end");
@@ -90,10 +90,10 @@ public final class ClusterSettingsDiff {
         Set<Grant> has = new HashSet<>(after.getGrantsList());
         after.getGrantsList().stream()
                 .filter(grant -> !had.contains(grant))
-                .forEach(grant -> changes.add("grant " + text(grant)));
+                .forEach(grant -> changes.add("grant " + formatGrant(grant)));
         before.getGrantsList().stream()
                 .filter(grant -> !has.contains(grant))
-                .forEach(grant -> changes.add("revoke " + text(grant)));
+                .forEach(grant -> changes.add("revoke " + formatGrant(grant)));
         after.getNamespacesList().stream()
                 .filter(namespace -> !before.getNamespacesList().contains(namespace))
                 .forEach(namespace -> changes.add("create namespace " + namespace));
@@ -141,7 +141,7 @@ public final class ClusterSettingsDiff {
         }
     }
 
-    private static String label(AccessMode mode) {
+    private static String formatAccessMode(AccessMode mode) {
         return switch (mode) {
             case ACCESS_MODE_OFF -> "off";
             case ACCESS_MODE_LOG -> "log";
@@ -149,7 +149,7 @@ public final class ClusterSettingsDiff {
         };
     }
 
-    private static String text(Grant grant) {
+    private static String formatGrant(Grant grant) {
         String action = Action.of(grant.getAction())
                 .map(known -> known.name().toLowerCase(Locale.ROOT))
                 .orElse("unknown");

@@ -45,10 +45,10 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .settings()
                 .current()
                 .filter(own -> !request.hasKnown()
-                        || own.version().isNewerThan(ClusterSettingsConverter.version(request.getKnown()))
+                        || own.version().isNewerThan(ClusterSettingsConverter.toVersion(request.getKnown()))
                         || !own.version()
                                 .cluster()
-                                .equals(ClusterSettingsConverter.version(request.getKnown())
+                                .equals(ClusterSettingsConverter.toVersion(request.getKnown())
                                         .cluster()))
                 .ifPresent(own -> response.setTable(ClusterSettingsConverter.toProto(own)));
         call.respond(response.build());
@@ -70,7 +70,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
             call.end(AdminResponses.invalid("the cluster settings cannot be read: " + e.getMessage()));
             return;
         }
-        if (call.rejectIfInvalid(ClusterSettingsValidator.problem(next))) {
+        if (call.rejectIfInvalid(ClusterSettingsValidator.validationError(next))) {
             return;
         }
         if (ClusterSettingsValidator.addsTenantLimits(current(), next)
@@ -83,7 +83,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         if (ClusterSettingsValidator.addsReservedSpace(current(), next) && call.rejectIfDisabled(Feature.RESERVES)) {
             return;
         }
-        ReplaceClusterSettings command = ClusterSettingsConverter.command(
+        ReplaceClusterSettings command = ClusterSettingsConverter.toCommand(
                 clock.millis(),
                 request.hasChanged() ? request.getChanged() : ReplaceClusterSettings.NO_BASE_VERSION,
                 request.getTable());
@@ -101,7 +101,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .state()
                 .settings()
                 .current()
-                .flatMap(ClusterSettingsHandler::content)
+                .flatMap(ClusterSettingsHandler::parseSettings)
                 .orElse(ClusterSettings.getDefaultInstance());
     }
 
@@ -130,12 +130,12 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .setFeatureLevel(dependencies.state().features().current())
                 .addAllGrants(settings.getGrantsList().stream()
                         .filter(grant -> grant.getUser().equals(operator.user())
-                                || grant.getUser().equals(AccessTable.EVERYONE))
+                                || grant.getUser().equals(AccessTable.WILDCARD_USER))
                         .toList())
                 .build());
     }
 
-    private static Optional<ClusterSettings> content(ReplaceClusterSettings settings) {
+    private static Optional<ClusterSettings> parseSettings(ReplaceClusterSettings settings) {
         try {
             return Optional.of(ClusterSettings.parseFrom(settings.content()));
         } catch (InvalidProtocolBufferException e) {
@@ -152,7 +152,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                         missing.routeLookupOnly()
                                 ? "the client has only looked up the topic's route so far. If the client is a producer,"
                                         + " grant the publish permission instead"
-                                : missing.identity().problem())
+                                : missing.identity().failureReason())
                 .setClient(missing.clientId())
                 .setAddress(missing.address())
                 .setAction(missing.permission().action().proto())

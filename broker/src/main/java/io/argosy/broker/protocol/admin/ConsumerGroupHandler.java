@@ -51,12 +51,12 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupHandler.class);
 
-    private static final int FAILING_OF_QUEUE_MAX = 10;
+    private static final int FAILING_MESSAGES_PER_QUEUE_MAX = 10;
 
     private static final int LEASE_HOLDERS_MAX = 20;
 
     private ConsumerGroupTable groupTable() {
-        return dependencies.state().progress();
+        return dependencies.state().consumerGroups();
     }
 
     private Optional<Integer> topicId(String name) {
@@ -101,7 +101,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             call.respond(names);
             return;
         }
-        call.runOnLeaderOr(
+        call.runOnLeaderWithFallback(
                 names,
                 () -> call.respond(response.addAllFigures(
                                 new TopicAndGroupStatistics(dependencies).ofGroups(page, subscriptionsByGroup))
@@ -137,7 +137,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         DescribeGroupResponse.Builder response = DescribeGroupResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setName(found.get().name())
-                .addAllClientIds(clients(found.get()))
+                .addAllClientIds(clientIdsOf(found.get()))
                 .putAllInFlightByClient(topLeaseHolders(found.get()))
                 .setSettings(GroupSettingHandler.effectiveSettings(dependencies.state(), request.getName()))
                 .addAllFilters(filters(found.get()))
@@ -152,7 +152,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
                         dependencies.consumeService().queueMessages(), this::topicName, redaction)
-                .describe(groupTable().failingMessages(request.getName(), FAILING_OF_QUEUE_MAX));
+                .describe(groupTable().failingMessages(request.getName(), FAILING_MESSAGES_PER_QUEUE_MAX));
         response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
         for (QueueView queue : found.get().queues()) {
@@ -161,14 +161,14 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     .setQueueId(queue.queueId())
                     .setMinOffset(dependencies.state().queues().minOffset(queue.topicId(), queue.queueId()))
                     .setMaxOffset(dependencies.state().queues().maxOffset(queue.topicId(), queue.queueId()))
-                    .setBaseOffset(queue.base())
+                    .setBaseOffset(queue.baseOffset())
                     .setAcknowledgedAboveBase(queue.ackedAboveBase())
                     .setInFlight(queue.inFlight())
                     .setPulledOffset(remoting.pulledOffset(
                             new GroupQueueKey(request.getName(), queue.topicId(), queue.queueId())))
                     .setLastConsumedMillis(lastConsumedMillis(queue))
                     .setLag(queue.lag())
-                    .setDeletedUnread(queue.deletedUnread()));
+                    .setDeletedUnread(queue.deletedUnreadCount()));
         }
         dependencies.consumeService().listOfflineFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
@@ -186,11 +186,12 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     }
 
     private long lastConsumedMillis(QueueView queue) {
-        long offset = queue.base() - 1;
+        long offset = queue.baseOffset() - 1;
         QueueIndex queues = dependencies.state().queues();
         return offset < queues.minOffset(queue.topicId(), queue.queueId())
                 ? 0
-                : queues.millisAt(queue.topicId(), queue.queueId(), offset).orElse(0);
+                : queues.storeTimeMillisAt(queue.topicId(), queue.queueId(), offset)
+                        .orElse(0);
     }
 
     void dropFilter(DropFilterRequest request, AdminCall<DropFilterResponse> call) {
@@ -235,7 +236,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             return;
         }
         log.info("consumer group deletion requested group={}", name);
-        if (rejectIfConnected(dependencies, name, call)) {
+        if (rejectIfConsumersConnected(dependencies, name, call)) {
             return;
         }
         dependencies.leader().remotingGroups().discardCommits(name, anyTopic -> true);
@@ -251,26 +252,27 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 dependencies.quotas().release(Resource.GROUP, name);
             }
             call.respond(DeleteGroupResponse.newBuilder()
-                    .setStatus(AdminResponses.ofGroupChange(outcome, "argosy group list"))
+                    .setStatus(AdminResponses.statusOfGroupChange(outcome, "argosy group list"))
                     .setUntilMillis(outcome.isDone() ? untilMillis : 0)
                     .build());
         });
     }
 
     /** Rejects the request and returns true if the consumer group has, or may have, connected members. */
-    static boolean rejectIfConnected(AdminDependencies dependencies, String name, AdminCall<?> call) {
+    static boolean rejectIfConsumersConnected(AdminDependencies dependencies, String name, AdminCall<?> call) {
         List<String> clients = dependencies.leader().clients().clientsOf(name);
         if (!clients.isEmpty()) {
             call.end(AdminResponses.failedPrecondition(
                     "consumer group " + name + " has connected consumers: " + String.join(", ", clients)
                             + "; stop them first. A killed consumer is considered connected for 2 minutes"));
         }
-        return !clients.isEmpty() || rejectAfterFailover(dependencies, name, call);
+        return !clients.isEmpty() || rejectIfMembersNotYetKnown(dependencies, name, call);
     }
 
     /** Rejects the request and returns true if a new leader may not know all of the consumer group's members yet. */
-    private static boolean rejectAfterFailover(AdminDependencies dependencies, String name, AdminCall<?> call) {
-        return call.failsPrecondition(dependencies.leader().noEffectExplainer().failoverProblem(name));
+    private static boolean rejectIfMembersNotYetKnown(AdminDependencies dependencies, String name, AdminCall<?> call) {
+        return call.rejectIfPreconditionFails(
+                dependencies.leader().noEffectExplainer().failoverProblem(name));
     }
 
     void deleteOffsets(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
@@ -300,7 +302,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
             return;
         }
-        if (rejectAfterFailover(dependencies, group, call)) {
+        if (rejectIfMembersNotYetKnown(dependencies, group, call)) {
             return;
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
@@ -310,7 +312,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .deleteOffsets(
                         group,
                         topicId.get(),
-                        outcome -> call.end(AdminResponses.ofGroupChange(outcome, "argosy group describe")));
+                        outcome -> call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe")));
     }
 
     private static AdminStatus noSuchGroup(String name) {
@@ -328,7 +330,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
      * connected clients. After a leader change, that registry may have none yet. The fallback is the filters that
      * remoting (TCP protocol) clients sent when they joined the group, which a new leader learns sooner.
      */
-    private Stream<GroupFilter> shownFilters(String group, String topic) {
+    private Stream<GroupFilter> filtersToDisplay(String group, String topic) {
         Set<MessageFilter> all = filters(group, topic);
         return all.isEmpty()
                 ? dependencies.leader().remotingGroups().filters(group, topic).stream()
@@ -354,7 +356,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         return Stream.concat(group.queues().stream().map(QueueView::topicId), subscribed)
                 .distinct()
                 .flatMap(id -> dependencies.topics().topic(id).stream())
-                .flatMap(topic -> shownFilters(group.name(), topic.name()))
+                .flatMap(topic -> filtersToDisplay(group.name(), topic.name()))
                 .sorted(Comparator.comparing(GroupFilter::getTopic).thenComparing(GroupFilter::getExpression))
                 .toList();
     }
@@ -369,7 +371,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                         holder -> ClientKey.clientId(holder.getKey()), Map.Entry::getValue, Long::sum));
     }
 
-    private List<String> clients(GroupView group) {
+    private List<String> clientIdsOf(GroupView group) {
         return Stream.concat(
                         group.clientIds().stream().map(ClientKey::clientId),
                         dependencies.leader().clients().clientsOf(group.name()).stream())

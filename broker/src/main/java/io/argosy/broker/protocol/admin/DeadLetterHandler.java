@@ -38,7 +38,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
     private static final int BATCH_MAX = 100;
 
     void list(ListDeadLettersRequest request, AdminCall<ListDeadLettersResponse> call) {
-        Optional<MessageFilter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
+        Optional<MessageFilter> filter = parseFilter(request.getGroup(), request.getTags(), request.getSql(), call);
         filter.ifPresent(valid -> call.runOnLeader(() -> listLocally(request, valid, call)));
     }
 
@@ -47,7 +47,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
         dependencies
                 .consumeService()
                 .listDeadLetters(request.getGroup(), filter, request.getQueueId(), request.getFromOffset(), page -> {
-                    if (!page.leading()) {
+                    if (!page.servedByLeader()) {
                         call.rejectNoLeader();
                     } else if (!page.problem().isEmpty()) {
                         call.end(AdminResponses.failedPrecondition(page.problem()));
@@ -93,7 +93,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
     }
 
     private void redrive(RedriveRequest request, boolean onlyThisGroup, AdminCall<RedriveResponse> call) {
-        Optional<MessageFilter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
+        Optional<MessageFilter> filter = parseFilter(request.getGroup(), request.getTags(), request.getSql(), call);
         if (filter.isEmpty()) {
             return;
         }
@@ -119,7 +119,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
     private void redriveLocally(
             RedriveRequest request, MessageFilter filter, RedriveOptions options, AdminCall<RedriveResponse> call) {
         Consumer<RedriveResult> callback = redriven -> {
-            if (!redriven.leading()) {
+            if (!redriven.servedByLeader()) {
                 call.rejectNoLeader();
                 return;
             }
@@ -150,8 +150,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
      * Validates the consumer group's name and parses the filter. Rejects the request and returns empty if either is
      * invalid.
      */
-    private static Optional<MessageFilter> filter(String group, String tags, String sql, AdminCall<?> call) {
-        Optional<String> problem = ResourceNames.groupProblem(group);
+    private static Optional<MessageFilter> parseFilter(String group, String tags, String sql, AdminCall<?> call) {
+        Optional<String> problem = ResourceNames.groupNameError(group);
         if (problem.isEmpty()) {
             try {
                 return Optional.of(sql.isEmpty() ? MessageFilter.ofTags(tags) : MessageFilter.ofSql(sql));
@@ -165,12 +165,12 @@ record DeadLetterHandler(AdminDependencies dependencies) {
 
     void moveToDlq(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
         if (!call.rejectIfDisabled(Feature.DELIVERY_ATTEMPTS)
-                && !call.rejectIfInvalid(ResourceNames.groupProblem(request.getGroup()))) {
-            call.runOnLeader(() -> moveLocally(request, call));
+                && !call.rejectIfInvalid(ResourceNames.groupNameError(request.getGroup()))) {
+            call.runOnLeader(() -> moveToDlqLocally(request, call));
         }
     }
 
-    private void moveLocally(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
+    private void moveToDlqLocally(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
         Optional<String> ignored = dependencies
                 .topics()
                 .topic(request.getTopic())
@@ -178,7 +178,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                         .leader()
                         .noEffectExplainer()
                         .deadLetterProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
-        if (call.failsPrecondition(ignored)) {
+        if (call.rejectIfPreconditionFails(ignored)) {
             return;
         }
         dependencies

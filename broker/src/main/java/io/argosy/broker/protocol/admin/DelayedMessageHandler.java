@@ -94,9 +94,9 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
                 dependencies.groupName(),
                 message.topicId(),
                 message.dueMillis(),
-                dependencies.state().pending().tickets().toClient(message.ticket()),
+                dependencies.state().pending().tickets().toClientTicket(message.ticket()),
                 content.id());
-        return info.setMessageId(content.label())
+        return info.setMessageId(content.messageIdOrUnreadableReason())
                 .setRecallHandle(handle.encode())
                 .build();
     }
@@ -137,7 +137,7 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
     }
 
     private void recallLocally(RecallHandle handle, AdminCall<RecallTimerResponse> call) {
-        OptionalLong ticket = dependencies.state().pending().tickets().fromClient(handle.ticket());
+        OptionalLong ticket = dependencies.state().pending().tickets().fromClientTicket(handle.ticket());
         if (ticket.isEmpty()) {
             call.end(AdminResponses.notFound("message " + handle.messageId() + ": " + RecallHandle.NOT_RESTORED_TEXT));
             return;

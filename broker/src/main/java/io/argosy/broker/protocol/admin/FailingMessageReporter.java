@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * keys from the log.
  */
 record FailingMessageReporter(
-        QueueMessageSource messages, IntFunction<String> topicName, MessageRedactionPolicy redaction) {
+        QueueMessageSource messages, IntFunction<String> topicNameLookup, MessageRedactionPolicy redaction) {
 
     private static final Logger log = LoggerFactory.getLogger(FailingMessageReporter.class);
 
@@ -40,11 +40,11 @@ record FailingMessageReporter(
         List<CompletableFuture<FailingMessage>> all = new ArrayList<>();
         for (FailingMessageView message : failing) {
             FailingMessage place = FailingMessage.newBuilder()
-                    .setTopic(topicName.apply(message.topicId()))
+                    .setTopic(topicNameLookup.apply(message.topicId()))
                     .setQueueId(message.queueId())
                     .setOffset(message.offset())
                     .setAttempts(message.attempts())
-                    .setUntilMillis(message.untilMillis())
+                    .setUntilMillis(message.invisibleUntilMillis())
                     .build();
             all.add(
                     all.size() < MESSAGE_READS_MAX && redaction.canRead(message.topicId())

@@ -29,15 +29,16 @@ import org.slf4j.LoggerFactory;
  * Handles the admin requests that show the broker group's feature level (comparable to Kafka's metadata version), keep
  * it from rising, or raise it. Also checks that a new replica supports that level.
  */
-record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerClient) {
+record FeatureLevelHandler(FeatureLevelComponents components, PeerAdminClient peerClient) {
 
     private static final Logger log = LoggerFactory.getLogger(FeatureLevelHandler.class);
 
-    void describe(DescribeReplicaResponse.Builder response) {
-        response.setFeatureLevel(upgrade.hold().level())
-                .setFeatureLevelInForce(upgrade.level().current())
+    void addFeatureLevelsTo(DescribeReplicaResponse.Builder response) {
+        response.setFeatureLevel(components.hold().level())
+                .setFeatureLevelInForce(components.level().current())
                 .setFeatureLevelOfProgram(Feature.LEVEL_SUPPORTED)
-                .setFeatureRiseMillis(upgrade.upgrader()
+                .setFeatureRiseMillis(components
+                        .upgrader()
                         .timeUntilUpgrade()
                         .map(Duration::toMillis)
                         .orElse(0L));
@@ -50,10 +51,10 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
     CompletableFuture<Integer> fetchLevel(ReplicaId member) {
         return peerClient
                 .send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
-                .thenApply(FeatureLevelHandler::level);
+                .thenApply(FeatureLevelHandler::featureLevelOf);
     }
 
-    private static int level(DescribeReplicaResponse response) {
+    private static int featureLevelOf(DescribeReplicaResponse response) {
         return Math.max(Feature.LEVEL_FIRST, response.getFeatureLevel());
     }
 
@@ -81,10 +82,12 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                                 newcomer.getAdminAddress(),
                                 failure.toString());
                     }
-                    return failure == null ? level(response) : Feature.LEVEL_SUPPORTED;
+                    return failure == null ? featureLevelOf(response) : Feature.LEVEL_SUPPORTED;
                 })
-                .thenCompose(known ->
-                        upgrade.upgrader().admitReplica(known, add).orElseGet(() -> rejectOldReplica(newcomer, known)));
+                .thenCompose(known -> components
+                        .upgrader()
+                        .admitReplica(known, add)
+                        .orElseGet(() -> rejectOldReplica(newcomer, known)));
     }
 
     private CompletableFuture<RaftAdminResult> rejectOldReplica(AddLearner newcomer, int known) {
@@ -92,7 +95,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                 Reason.OLDER_PROGRAM,
                 "replica " + newcomer.getReplicaId() + " supports feature level " + known
                         + ", but the broker group is at level "
-                        + upgrade.level().current()
+                        + components.level().current()
                         + ". Upgrade the replica to the same version as the other replicas, then add it again")));
     }
 
@@ -101,7 +104,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
     }
 
     private AdminStatus capLevel(int level) {
-        int inForce = upgrade.level().current();
+        int inForce = components.level().current();
         if (level < Feature.LEVEL_FIRST) {
             return AdminResponses.invalid("the lowest feature level is " + Feature.LEVEL_FIRST);
         }
@@ -110,17 +113,19 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                     "the broker group is already at feature level " + inForce + ", and the level cannot be lowered");
         }
         try {
-            upgrade.hold().capLevel(level);
+            components.hold().capLevel(level);
         } catch (IOException e) {
             log.error("the feature level cannot be held", e);
             return AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot save the feature level hold: " + e);
         }
-        log.info("this replica now advertises feature level {}", upgrade.hold().level());
+        log.info(
+                "this replica now advertises feature level {}",
+                components.hold().level());
         return AdminResponses.OK;
     }
 
     void raiseLevel(RaiseFeaturesRequest request, AdminCall<RaiseFeaturesResponse> call) {
-        var unused = upgrade.upgrader().raiseNow().thenAccept(outcome -> {
+        var unused = components.upgrader().raiseNow().thenAccept(outcome -> {
             if (outcome instanceof Outcome.NotLeader notLeader) {
                 call.forward(notLeader.leader());
                 return;
@@ -130,7 +135,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                     : AdminResponses.OK;
             call.respond(RaiseFeaturesResponse.newBuilder()
                     .setStatus(status)
-                    .setLevel(upgrade.level().current())
+                    .setLevel(components.level().current())
                     .build());
         });
     }

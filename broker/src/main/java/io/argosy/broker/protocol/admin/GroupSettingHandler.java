@@ -31,11 +31,13 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return;
         }
         String name = request.getName();
-        if (call.rejectIfInvalid(ResourceNames.groupProblem(name).or(() -> problem(request)))) {
+        if (call.rejectIfInvalid(ResourceNames.groupNameError(name).or(() -> validateRanges(request)))) {
             return;
         }
-        boolean exists = dependencies.state().progress().groups().contains(name);
-        if (request.getCreate() && exists && !dependencies.state().progress().existsOnlyBySync(name)) {
+        boolean exists = dependencies.state().consumerGroups().groups().contains(name);
+        if (request.getCreate()
+                && exists
+                && !dependencies.state().consumerGroups().existsOnlyThroughSettingsSync(name)) {
             call.end(AdminResponses.status(
                     AdminCode.ADMIN_CODE_ALREADY_EXISTS,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings"));
@@ -46,8 +48,8 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                     "there is no consumer group " + name + "; create it with 'argosy group create'"));
             return;
         }
-        ConsumerGroupSettings settings = settings(request);
-        if (call.failsPrecondition(startPositionProblem(name, settings))) {
+        ConsumerGroupSettings settings = toSettings(request);
+        if (call.rejectIfPreconditionFails(startPositionProblem(name, settings))) {
             return;
         }
         // A consumer group that is created without settings gets the oldest possible modification time, 0. Across the
@@ -55,7 +57,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
         // that were made on other brokers.
         long changedMillis = settings.equals(ConsumerGroupSettings.NONE)
                 ? 0
-                : call.changeTime(request.getChangedMillis(), clock.millis());
+                : call.settingsChangeMillis(request.getChangedMillis(), clock.millis());
         call.propose(
                 new ConfigureConsumerGroup(clock.millis(), name, settings.withChangeTime(changedMillis)),
                 Object.class,
@@ -67,7 +69,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
 
     /** Returns why the leader would reject the settings in the request, or empty if it would accept them. */
     Optional<String> settingsProblem(ConfigureGroupRequest request) {
-        return problem(request).or(() -> startPositionProblem(request.getName(), settings(request)));
+        return validateRanges(request).or(() -> startPositionProblem(request.getName(), toSettings(request)));
     }
 
     /**
@@ -77,13 +79,17 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     private Optional<String> startPositionProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
                 && !wanted.start()
-                        .equals(dependencies.state().progress().settings(name).start());
+                        .equals(dependencies
+                                .state()
+                                .consumerGroups()
+                                .settings(name)
+                                .start());
         return changesStart && dependencies.leader().leadership().view().isLeader()
                 ? dependencies.leader().noEffectExplainer().startPositionProblem(name)
                 : Optional.empty();
     }
 
-    private static Optional<String> problem(ConfigureGroupRequest request) {
+    private static Optional<String> validateRanges(ConfigureGroupRequest request) {
         List<Long> delays = request.getDelays().getMillisList();
         if (request.getAttempts() < 0 || request.getAttempts() > ConsumerGroupSettings.ATTEMPTS_MAX) {
             return Optional.of(
@@ -94,9 +100,9 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return Optional.of("at most " + ConsumerGroupSettings.DELAYS_MAX
                     + " retry delays are allowed, and each delay must be at most 12h");
         }
-        if (request.getKeepFiltersMillis() > ConsumerGroupSettings.KEEP_FILTERS_MAX.toMillis()) {
+        if (request.getKeepFiltersMillis() > ConsumerGroupSettings.FILTER_RETENTION_MAX.toMillis()) {
             return Optional.of("the time for which filters are kept must be at most "
-                    + ConsumerGroupSettings.KEEP_FILTERS_MAX.toDays() + " days");
+                    + ConsumerGroupSettings.FILTER_RETENTION_MAX.toDays() + " days");
         }
         if (request.getIfAllFail() == IfAllFail.UNRECOGNIZED) {
             return Optional.of("invalid action for when all messages fail: use 'wait' or 'continue'");
@@ -114,7 +120,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                 : Optional.empty();
     }
 
-    private ConsumerGroupSettings settings(ConfigureGroupRequest request) {
+    private ConsumerGroupSettings toSettings(ConfigureGroupRequest request) {
         return new ConsumerGroupSettings(
                         request.hasAttempts() ? Optional.of(request.getAttempts()) : Optional.empty(),
                         request.hasDelays()
@@ -176,11 +182,11 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     }
 
     /** Builds the request that gives a consumer group exactly these settings, replacing all previous ones. */
-    private static ConfigureGroupRequest request(ConsumerGroupSettings own) {
+    private static ConfigureGroupRequest toConfigureRequest(ConsumerGroupSettings own) {
         ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder()
                 .setAttempts(own.attempts().orElse(0))
                 .setDelays(ConfigureGroupRequest.Delays.newBuilder()
-                        .addAllMillis(own.delays().orElse(List.of()).stream()
+                        .addAllMillis(own.retryDelays().orElse(List.of()).stream()
                                 .map(Duration::toMillis)
                                 .toList()))
                 .setPausedUntilMillis(own.pause().map(Pause::untilMillis).orElse(0L))
@@ -188,7 +194,9 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                 .setKeepFiltersMillis(
                         own.filterRetention().orElse(Duration.ZERO).toMillis())
                 .setIfAllFail(
-                        own.ifAllFail().isPresent() ? toProto(own.waitsIfAllFail()) : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
+                        own.allFailPolicy().isPresent()
+                                ? toProto(own.waitsIfAllMessagesFail())
+                                : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
                 .setAckTimeoutMillis(own.ackTimeout().orElse(Duration.ZERO).toMillis())
                 .setChangedMillis(own.changedMillis());
         own.start().ifPresent(start -> request.setStartsAtEnd(start == StartPosition.LATEST));
@@ -197,20 +205,23 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
 
     /** Returns the consumer group's effective settings, including defaults. */
     static GroupSettingsInfo effectiveSettings(ReplicatedState state, String name) {
-        ConsumerGroupSettings own = state.progress().settings(name);
+        ConsumerGroupSettings own = state.consumerGroups().settings(name);
         GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()
                 .setAttempts(own.effectiveAttempts())
-                .setAckTimeoutMillis(state.progress().ackTimeout(name, false).toMillis())
-                .setFifoAckTimeoutMillis(state.progress().ackTimeout(name, true).toMillis())
-                .setIfAllFail(toProto(own.waitsIfAllFail() && state.features().isOn(Feature.CONSUMER_BACKOFF)))
+                .setAckTimeoutMillis(
+                        state.consumerGroups().ackTimeout(name, false).toMillis())
+                .setFifoAckTimeoutMillis(
+                        state.consumerGroups().ackTimeout(name, true).toMillis())
+                .setIfAllFail(
+                        toProto(own.waitsIfAllMessagesFail() && state.features().isOn(Feature.CONSUMER_BACKOFF)))
                 .setStartsAtEnd(own.startsAtTheEnd());
         info.setKeepFiltersMillis(own.filterRetention()
-                .orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT)
+                .orElse(ConsumerGroupSettings.FILTER_RETENTION_DEFAULT)
                 .toMillis());
-        own.effectiveDelays().forEach(delay -> info.addDelaysMillis(delay.toMillis()));
+        own.effectiveRetryDelays().forEach(delay -> info.addDelaysMillis(delay.toMillis()));
         own.pause()
                 .ifPresent(
                         pause -> info.setPausedUntilMillis(pause.untilMillis()).setPauseReason(pause.reason()));
-        return info.setOwn(request(own)).build();
+        return info.setOwn(toConfigureRequest(own)).build();
     }
 }

@@ -76,8 +76,8 @@ record ListClientsHandler(ClientRegistry clients) {
                 .setEnd(
                         switch (client.departure()) {
                             case NONE -> ClientEnd.CLIENT_END_NONE;
-                            case GOODBYE -> ClientEnd.CLIENT_END_GOODBYE;
-                            case SILENCE -> ClientEnd.CLIENT_END_SILENCE;
+                            case GRACEFUL -> ClientEnd.CLIENT_END_GOODBYE;
+                            case DISCONNECTED -> ClientEnd.CLIENT_END_SILENCE;
                         })
                 .setLeftMillis(client.sinceDisconnect().toMillis());
         if (!client.group().isEmpty()) {

@@ -31,14 +31,14 @@ final class LogLevelOverrides {
      *
      * @param originalLevel the level to restore, or null if the logger inherited its level
      */
-    private record LevelOverride(@Nullable Level originalLevel, long number) {}
+    private record LevelOverride(@Nullable Level originalLevel, long sequenceNumber) {}
 
     private final LoggerContext loggers;
     private final MonotonicScheduler timers;
 
     // Guarded by this, because requests and timers run on different threads.
-    private final Map<String, LevelOverride> changes = new HashMap<>();
-    private long count;
+    private final Map<String, LevelOverride> overridesByLogger = new HashMap<>();
+    private long overrideCount;
 
     /** Creates an instance for the loggers of this process. */
     LogLevelOverrides(MonotonicScheduler timers) {
@@ -77,16 +77,17 @@ final class LogLevelOverrides {
     }
 
     private void override(Logger logger, String level, Duration time) {
-        LevelOverride earlier = changes.get(logger.getName());
-        LevelOverride change = new LevelOverride(earlier == null ? logger.getLevel() : earlier.originalLevel, ++count);
-        changes.put(logger.getName(), change);
+        LevelOverride earlier = overridesByLogger.get(logger.getName());
+        LevelOverride change =
+                new LevelOverride(earlier == null ? logger.getLevel() : earlier.originalLevel, ++overrideCount);
+        overridesByLogger.put(logger.getName(), change);
         log.info("log level set of={} level={} forSeconds={}", logger.getName(), level, time.toSeconds());
         logger.setLevel(Level.toLevel(level));
         timers.schedule(time.toNanos(), () -> restoreLevel(logger, change));
     }
 
     private synchronized void restoreLevel(Logger logger, LevelOverride change) {
-        if (changes.remove(logger.getName(), change)) {
+        if (overridesByLogger.remove(logger.getName(), change)) {
             logger.setLevel(change.originalLevel);
             log.info("log level restored of={}", logger.getName());
         }

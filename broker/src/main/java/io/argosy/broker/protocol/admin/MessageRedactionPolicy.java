@@ -41,15 +41,15 @@ record MessageRedactionPolicy(AdminCaller caller, TopicCatalog topics) {
      * lacking. The operator must already be allowed to see the topic.
      */
     Optional<AccessPermission> missingReadPermission(int topicId) {
-        return caller.missingPermission(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
+        return caller.missingPermission(Action.SUBSCRIBE, Resource.TOPIC, topicNameIncludingDeleted(topicId));
     }
 
     /**
      * Returns the topic's name, even if the topic is soft-deleted. Returns an empty string if it is deleted
      * permanently.
      */
-    String storedName(int topicId) {
-        return topics.topicOrDeleted(topicId).map(TopicView::name).orElse("");
+    String topicNameIncludingDeleted(int topicId) {
+        return topics.topicIncludingDeleted(topicId).map(TopicView::name).orElse("");
     }
 
     /**
@@ -62,7 +62,7 @@ record MessageRedactionPolicy(AdminCaller caller, TopicCatalog topics) {
     }
 
     private boolean isAllowed(Action action, int topicId) {
-        String name = storedName(topicId);
+        String name = topicNameIncludingDeleted(topicId);
         return name.isEmpty() ? caller.isSuperuser() : caller.isAllowed(action, Resource.TOPIC, name);
     }
 

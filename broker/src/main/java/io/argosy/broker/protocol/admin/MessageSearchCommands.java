@@ -103,22 +103,22 @@ final class MessageSearchCommands {
         FindMessagesResponse.Builder response = FindMessagesResponse.newBuilder();
         respond(responses, response::setStatus, response::build, () -> {
             Optional<TopicView> topic = topics.topic(request.getTopic());
-            if (request.getMessageId().isEmpty() && topic.isEmpty() && !isInAllTopics(request)) {
+            if (request.getMessageId().isEmpty() && topic.isEmpty() && !searchesAllTopics(request)) {
                 return TopicHandler.noSuchTopic(request.getTopic());
             }
-            MessageSearch.Page page = messages.find(new MessageSearchQuery(
+            MessageSearch.Page page = messages.findMessages(new MessageSearchQuery(
                     request.getMessageId(),
-                    isInAllTopics(request)
+                    searchesAllTopics(request)
                             ? readableTopics()
                             : topic.map(named -> Set.of(named.topicId())).orElse(Set.of()),
                     request.getKey(),
-                    filter(request),
+                    parseFilter(request),
                     request.getFromMillis(),
                     request.getToMillis() == 0 ? Long.MAX_VALUE : request.getToMillis(),
                     request.getNewestFirst(),
                     request.getLimit() == 0 ? LIMIT_MAX : Math.min(request.getLimit(), LIMIT_MAX),
                     request.getNext()));
-            add(page.messages(), response);
+            addFoundMessages(page.messages(), response);
             response.setNext(page.nextToken()).setEnd(page.endToken());
             if (!isUserIdOrKeySearch(request.getKey())
                     && (response.getMessagesCount() > 0 || !isUserIdOrKeySearch(request.getMessageId()))) {
@@ -129,7 +129,7 @@ final class MessageSearchCommands {
     }
 
     /** A search of all topics by key needs no permission, because it covers only those that the caller may read. */
-    static boolean isInAllTopics(FindMessagesRequest request) {
+    static boolean searchesAllTopics(FindMessagesRequest request) {
         return request.getTopic().isEmpty() && !request.getKey().isEmpty();
     }
 
@@ -151,7 +151,7 @@ final class MessageSearchCommands {
     }
 
     /** A search by ID ignores the filter, because a match would reveal the message's content. */
-    private static MessageFilter filter(FindMessagesRequest request) {
+    private static MessageFilter parseFilter(FindMessagesRequest request) {
         if (!request.getMessageId().isEmpty()) {
             return MessageFilter.ofTags("");
         }
@@ -160,7 +160,7 @@ final class MessageSearchCommands {
                 : MessageFilter.ofSql(request.getSql());
     }
 
-    void explain(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> responses) {
+    void describeMessageHistory(ExplainMessageRequest request, StreamObserver<ExplainMessageResponse> responses) {
         ExplainMessageResponse.Builder response = ExplainMessageResponse.newBuilder();
         respond(responses, response::setStatus, response::build, () -> {
             MessageHistory history = messages.history(request.getMessageId(), request.getGroup());
@@ -174,7 +174,7 @@ final class MessageSearchCommands {
     }
 
     /** Adds only the hits that the caller may see, so that a search by ID cannot reveal other users' topics. */
-    private void add(List<MessageSearchHit> found, FindMessagesResponse.Builder response) {
+    private void addFoundMessages(List<MessageSearchHit> found, FindMessagesResponse.Builder response) {
         if (found.isEmpty()) {
             return;
         }
@@ -185,7 +185,7 @@ final class MessageSearchCommands {
             if (redaction.canSee(message.topicId())) {
                 response.addMessages(toFoundMessage(message, redaction));
                 if (redaction.canRead(message.topicId())) {
-                    read.add(redaction.storedName(message.topicId()));
+                    read.add(redaction.topicNameIncludingDeleted(message.topicId()));
                 }
             }
         }
@@ -212,7 +212,7 @@ final class MessageSearchCommands {
         history.message()
                 .ifPresent(message -> response.setMessage(MessageRedactionPolicy.redacted(message, missing.isEmpty())));
         if (history.message().isPresent() && missing.isEmpty()) {
-            auditor.recordRead(operator.toProto(), redaction.storedName(topicId));
+            auditor.recordRead(operator.toProto(), redaction.topicNameIncludingDeleted(topicId));
         }
         Predicate<MessageHistory.QueuePosition> seen = position -> redaction.canSee(position.topicId());
         history.events().stream()

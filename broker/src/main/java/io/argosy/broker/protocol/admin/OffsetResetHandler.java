@@ -28,7 +28,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
 
     private void seekAfterApply(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         Optional<TopicView> topic = dependencies.topics().topic(request.getTopic());
-        Optional<AdminStatus> problem = problem(request, topic);
+        Optional<AdminStatus> problem = validateRequest(request, topic);
         if (problem.isPresent() || topic.isEmpty()) {
             problem.ifPresent(call::end);
             return;
@@ -38,7 +38,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
                 .setConsumersUnknown(
                         dependencies.leader().noEffectExplainer().areConsumersUnknown(request.getGroup(), topic.get()));
         Map<Integer, Long> offsets = new HashMap<>();
-        Map<Integer, QueueView> progress = progress(request.getGroup(), topic.get());
+        Map<Integer, QueueView> progress = progressByQueueId(request.getGroup(), topic.get());
         for (int queueId = 0; queueId < topic.get().queueCount(); queueId++) {
             if (!request.hasQueueId() || request.getQueueId() == queueId) {
                 SoughtQueue sought =
@@ -50,7 +50,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
             }
         }
         var admission = new RefuseBacklogAdmission(dependencies, call.caller());
-        if (call.failsPrecondition(admission.resetProblem(topic.get(), request.getGroup(), offsets))) {
+        if (call.rejectIfPreconditionFails(admission.checkOffsetReset(topic.get(), request.getGroup(), offsets))) {
             return;
         }
         if (request.getDryRun() || offsets.isEmpty()) {
@@ -63,13 +63,13 @@ record OffsetResetHandler(AdminDependencies dependencies) {
             if (outcome.isDone()) {
                 call.respond(response.build());
             } else {
-                call.end(AdminResponses.ofGroupChange(outcome, "argosy group describe"));
+                call.end(AdminResponses.statusOfGroupChange(outcome, "argosy group describe"));
             }
         });
     }
 
-    private Optional<AdminStatus> problem(SeekGroupRequest request, Optional<TopicView> topic) {
-        Optional<String> name = ResourceNames.groupProblem(request.getGroup());
+    private Optional<AdminStatus> validateRequest(SeekGroupRequest request, Optional<TopicView> topic) {
+        Optional<String> name = ResourceNames.groupNameError(request.getGroup());
         if (name.isPresent()) {
             return Optional.of(AdminResponses.invalid(name.get()));
         }
@@ -79,7 +79,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         if (ignored.isPresent()) {
             return Optional.of(AdminResponses.failedPrecondition(ignored.get()));
         }
-        if (dependencies.state().progress().group(request.getGroup()).isEmpty()) {
+        if (dependencies.state().consumerGroups().group(request.getGroup()).isEmpty()) {
             return Optional.of(AdminResponses.notFound("there is no consumer group " + request.getGroup()
                     + "; list the consumer groups with 'argosy group list', or create it with 'argosy group create'"));
         }
@@ -93,9 +93,9 @@ record OffsetResetHandler(AdminDependencies dependencies) {
                 : Optional.empty();
     }
 
-    private Map<Integer, QueueView> progress(String group, TopicView topic) {
+    private Map<Integer, QueueView> progressByQueueId(String group, TopicView topic) {
         Map<Integer, QueueView> queues = new HashMap<>();
-        dependencies.state().progress().group(group).map(GroupView::queues).orElse(List.of()).stream()
+        dependencies.state().consumerGroups().group(group).map(GroupView::queues).orElse(List.of()).stream()
                 .filter(queue -> queue.topicId() == topic.topicId())
                 .forEach(queue -> queues.put(queue.queueId(), queue));
         return queues;
@@ -105,7 +105,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
             SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
         long min = dependencies.state().queues().minOffset(topic.topicId(), queueId);
         long max = dependencies.state().queues().maxOffset(topic.topicId(), queueId);
-        long from = Math.max(min, progress.map(QueueView::base).orElse(min));
+        long from = Math.max(min, progress.map(QueueView::baseOffset).orElse(min));
         long wanted = switch (request.getToCase()) {
             case TIME_MILLIS ->
                 dependencies.state().queues().offsetAt(topic.topicId(), queueId, request.getTimeMillis());
@@ -119,7 +119,11 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         // A consumer group has no unread messages if it has never read the topic and is configured to start at the
         // latest offset.
         boolean atEnd = progress.isEmpty()
-                && dependencies.state().progress().settings(request.getGroup()).startsAtTheEnd();
+                && dependencies
+                        .state()
+                        .consumerGroups()
+                        .settings(request.getGroup())
+                        .startsAtTheEnd();
         long unread = atEnd ? 0 : progress.map(QueueView::lag).orElse(max - min);
         return SoughtQueue.newBuilder()
                 .setQueueId(queueId)

@@ -25,13 +25,13 @@ final class PeerAdminClient implements AutoCloseable {
     private static final int RESPONSE_BYTES_MAX = 16 << 20;
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final Function<ReplicaId, Optional<HostPort>> addresses;
+    private final Function<ReplicaId, Optional<HostPort>> addressLookup;
     private final PeerChannels channels;
     private final Metadata forwardedHeaders = new Metadata();
 
-    PeerAdminClient(Function<ReplicaId, Optional<HostPort>> addresses, PeerProver prover) {
-        this.addresses = addresses;
-        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+    PeerAdminClient(Function<ReplicaId, Optional<HostPort>> addressLookup, PeerProver prover) {
+        this.addressLookup = addressLookup;
+        this.channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
         forwardedHeaders.put(FORWARDED_HEADER, "true");
     }
 
@@ -56,7 +56,7 @@ final class PeerAdminClient implements AutoCloseable {
 
     private <Q, A> CompletableFuture<A> send(
             ReplicaId replica, MethodDescriptor<Q, A> method, Q request, Metadata headers, Duration timeout) {
-        return addresses
+        return addressLookup
                 .apply(replica)
                 .map(address -> channels.call(address.unresolved(), method, request, headers, timeout))
                 .orElseGet(() -> CompletableFuture.failedFuture(Status.UNAVAILABLE

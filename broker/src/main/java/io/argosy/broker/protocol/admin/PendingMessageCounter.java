@@ -29,7 +29,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
      */
     record TopicCounts(long messages, long transactions, boolean truncated) {}
 
-    TopicCounts ofTopic(int topicId) {
+    TopicCounts countInTopic(int topicId) {
         long withKnownTopic = pendingTable.totalsByTopic().values().stream()
                 .mapToLong(PendingMessageTable.Totals::messages)
                 .sum();
@@ -59,10 +59,10 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
     /**
      * The total number of delayed messages, regardless of their due time.
      *
-     * @param upperBound whether the number is too high, because it still includes uncommitted transactional messages.
+     * @param isUpperBound whether the number is too high, because it still includes uncommitted transactional messages.
      *     Those are normally counted and subtracted, unless there are too many
      */
-    record DelayedCount(long messages, boolean upperBound) {}
+    record DelayedCount(long messages, boolean isUpperBound) {}
 
     DelayedCount countDelayed() {
         long[] halves = {0};
@@ -98,7 +98,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
             boolean waits = rows[0] > scanLimit
                     || pendingTable
                             .find(due.ticket())
-                            .filter(found -> found.state() == State.WAITS)
+                            .filter(found -> found.state() == State.DELAYED)
                             .isPresent();
             if (waits) {
                 message.accept((int) Math.max(0, (due.millis() - fromMillis) / spanMillis));
@@ -125,7 +125,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
             caveats.add("only the first " + rowsMax()
                     + " messages were counted, so the counts for the times furthest in the future may be too low");
         }
-        if (delayed.upperBound()) {
+        if (delayed.isUpperBound()) {
             caveats.add("more than " + rowsMax()
                     + " transactions are open, so the total of delayed messages also includes some transactional"
                     + " messages");

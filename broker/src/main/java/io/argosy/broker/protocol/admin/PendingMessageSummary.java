@@ -13,9 +13,9 @@ import java.util.List;
  *
  * @param id the message ID, or empty if the bytes are unreadable; the message is still listed so that an operator can
  *     cancel it or roll it back
- * @param problem the reason why the bytes are unreadable, or empty
+ * @param unreadableReason the reason why the bytes are unreadable, or empty
  */
-record PendingMessageSummary(String id, List<String> keys, String problem) {
+record PendingMessageSummary(String id, List<String> keys, String unreadableReason) {
 
     /** Reads the message's ID and keys from its stored bytes. May block on disk I/O. */
     static PendingMessageSummary of(PendingMessage message, PendingMessageReader pendingReader) {
@@ -23,7 +23,7 @@ record PendingMessageSummary(String id, List<String> keys, String problem) {
             // If the message has just been enqueued or canceled, its bytes are gone. Parse an empty buffer then, which
             // yields no ID and no keys.
             SystemProperties system = Message.parseFrom(pendingReader
-                            .withBytes(message)
+                            .loadPayload(message)
                             .map(PendingMessage::bytes)
                             .orElse(ByteBuffer.allocate(0)))
                     .getSystemProperties();
@@ -34,7 +34,7 @@ record PendingMessageSummary(String id, List<String> keys, String problem) {
     }
 
     /** Returns the message ID, or the reason why it is unknown. */
-    String label() {
-        return problem.isEmpty() ? id : problem;
+    String messageIdOrUnreadableReason() {
+        return unreadableReason.isEmpty() ? id : unreadableReason;
     }
 }

@@ -66,7 +66,7 @@ final class ProcessControlHandler {
                 .orElse(AdminResponses.OK));
     }
 
-    void diagnostics(DiagnosticsRequest request, AdminCall<DiagnosticsResponse> call) {
+    void collectDiagnostics(DiagnosticsRequest request, AdminCall<DiagnosticsResponse> call) {
         try {
             call.respond(DiagnosticsResponse.newBuilder()
                     .setStatus(AdminResponses.OK)
@@ -77,7 +77,7 @@ final class ProcessControlHandler {
         }
     }
 
-    void reload(ReloadRequest request, AdminCall<ReloadResponse> call) {
+    void reloadConfig(ReloadRequest request, AdminCall<ReloadResponse> call) {
         call.respond(controls.reload().apply(request));
     }
 }

@@ -88,7 +88,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
      * addresses only from that entry.
      */
     private static String encodeAddresses(HostPort client, HostPort admin) {
-        return AdminDependencies.SERVICE_CLIENT + client + "," + AdminDependencies.SERVICE_ADMIN + admin;
+        return AdminDependencies.CLIENT_ADDRESS_PREFIX + client + "," + AdminDependencies.ADMIN_ADDRESS_PREFIX + admin;
     }
 
     private static RaftConfig.FlushMode toFlushMode(FlushMode mode) {

@@ -28,29 +28,30 @@ record RefuseBacklogAdmission(
     }
 
     /** The arguments after the topic are its settings after the change. */
-    Optional<String> alterProblem(TopicView topic, FullLogPolicy whenFull, long reserveBytes) {
+    Optional<String> checkTopicChange(TopicView topic, FullLogPolicy whenFull, long reserveBytes) {
         boolean raises = !topic.rejectsWhenFull() || reserveBytes < topic.reserveBytes();
         return raises && appliesTo(whenFull)
-                ? problem(
+                ? checkBacklogFits(
                         dependencies.leader().backlogs().of(topic),
                         reserveBytes,
                         "Consume or skip messages first, or ask")
                 : Optional.empty();
     }
 
-    Optional<String> resetProblem(TopicView topic, String group, Map<Integer, Long> offsets) {
+    Optional<String> checkOffsetReset(TopicView topic, String group, Map<Integer, Long> offsets) {
         return appliesTo(topic.whenFull())
                 ? dependencies
                         .leader()
                         .backlogs()
                         .backlogAfterReset(topic, group, offsets)
-                        .flatMap(after -> problem(after, topic.reserveBytes(), "Choose a later position, or ask"))
+                        .flatMap(after ->
+                                checkBacklogFits(after, topic.reserveBytes(), "Choose a later position, or ask"))
                 : Optional.empty();
     }
 
-    Optional<String> undeleteProblem(TopicView deleted) {
+    Optional<String> checkUndelete(TopicView deleted) {
         return appliesTo(deleted.whenFull())
-                ? problem(dependencies.leader().backlogs().of(deleted), deleted.reserveBytes(), "Ask")
+                ? checkBacklogFits(dependencies.leader().backlogs().of(deleted), deleted.reserveBytes(), "Ask")
                 : Optional.empty();
     }
 
@@ -60,7 +61,7 @@ record RefuseBacklogAdmission(
                 && !caller.isAllowed(Action.MANAGE, Resource.CLUSTER, "");
     }
 
-    private Optional<String> problem(TopicBacklog after, long reserveBytes, String nextStep) {
+    private Optional<String> checkBacklogFits(TopicBacklog after, long reserveBytes, String nextStep) {
         if (after.unreadBytes() == 0) {
             return Optional.empty();
         }

@@ -50,7 +50,7 @@ final class ReplicaAdminHandler {
                 log.info("group created name={} uuid={}", dependencies.groupName(), uuid);
                 call.respond(BootstrapResponse.newBuilder()
                         .setStatus(AdminResponses.OK)
-                        .setGroupUuid(DescribeClusterService.bytes(uuid))
+                        .setGroupUuid(DescribeClusterService.uuidToBytes(uuid))
                         .build());
             } else {
                 call.end(bootstrapFailure(AdminResponses.cause(failure)));
@@ -72,8 +72,8 @@ final class ReplicaAdminHandler {
                 .setStatus(AdminResponses.OK)
                 .setGroupName(dependencies.groupName())
                 .setReplicaId(status.self().value())
-                .setStoreUuid(DescribeClusterService.bytes(status.storeUuid()))
-                .setRole(role(status))
+                .setStoreUuid(DescribeClusterService.uuidToBytes(status.storeUuid()))
+                .setRole(roleName(status))
                 .setTerm(status.term())
                 .setLeaderId(status.leader().map(ReplicaId::value).orElse(0))
                 .setFirstIndex(status.firstIndex())
@@ -85,7 +85,7 @@ final class ReplicaAdminHandler {
                 .setDiskState(status.failure().orElse(status.diskFull() ? "FULL" : status.diskSlow() ? "SLOW" : "OK"))
                 .setUptimeMillis(clock.millis() - startedMillis)
                 .setVersion(ServerVersion.current());
-        status.groupUuid().map(DescribeClusterService::bytes).ifPresent(response::setGroupUuid);
+        status.groupUuid().map(DescribeClusterService::uuidToBytes).ifPresent(response::setGroupUuid);
         status.peers()
                 .forEach(peer -> response.addPeers(PeerProgress.newBuilder()
                         .setReplicaId(peer.id().value())
@@ -113,7 +113,7 @@ final class ReplicaAdminHandler {
         status.membership().ifPresent(membership -> {
             membership.members().forEach(member -> response.addMembers(AdminResponses.toProto(member, membership)));
             membership.retiredIds().forEach(id -> response.addRetiredIds(id.value()));
-            response.setFlush(membership.isAsync() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
+            response.setFlush(membership.usesAsyncFlush() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
         });
         status.corruptRanges()
                 .forEach(damage -> response.addDamage(DamageReport.newBuilder()
@@ -126,12 +126,12 @@ final class ReplicaAdminHandler {
                 .stopReasons(id -> status.peers().stream()
                         .anyMatch(peer -> peer.id().value() == id && peer.reachable() && !peer.unresponsive())));
         UnreadMessageReport.addTo(response, dependencies.leader());
-        dependencies.statusDetails().accept(response);
-        features.describe(response);
+        dependencies.replicaStatusContributor().accept(response);
+        features.addFeatureLevelsTo(response);
         call.respond(response.build());
     }
 
-    private static String role(RaftStatus status) {
+    private static String roleName(RaftStatus status) {
         if (status.failure().isPresent()) {
             return "FAILED";
         }

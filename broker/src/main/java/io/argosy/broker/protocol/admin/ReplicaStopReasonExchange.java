@@ -50,7 +50,7 @@ public final class ReplicaStopReasonExchange {
      * Sets the function that sends this replica's stop reason to all other replicas. Its future completes when all have
      * responded.
      */
-    void setSender(Function<StoppedReplica, Future<?>> tellAll) {
+    void setBroadcaster(Function<StoppedReplica, Future<?>> tellAll) {
         broadcaster = tellAll;
     }
 

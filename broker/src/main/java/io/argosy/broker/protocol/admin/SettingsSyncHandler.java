@@ -18,24 +18,24 @@ final class SettingsSyncHandler {
      * revision that they have already copied. Without this number, two broker processes could report the same revision
      * for different settings.
      */
-    private final long process = new SecureRandom().nextLong();
+    private final long randomRevisionBase = new SecureRandom().nextLong();
 
     SettingsSyncHandler(AdminDependencies dependencies) {
         this.dependencies = dependencies;
     }
 
-    void list(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
+    void listSettings(ListChangedSettingsRequest request, AdminCall<ListChangedSettingsResponse> call) {
         SettingsSynchronizer settings = new SettingsSynchronizer(
-                dependencies.topics(), dependencies.state().progress());
+                dependencies.topics(), dependencies.state().consumerGroups());
         boolean withReserves =
                 request.getWithReserves() && dependencies.state().features().isOn(Feature.RESERVES);
         // The revision also changes when reserves begin to be included, so that the caller fetches them.
         ListChangedSettingsResponse.Builder response = ListChangedSettingsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setRevision(process + 2 * settings.revision() + (withReserves ? 1 : 0));
+                .setRevision(randomRevisionBase + 2 * settings.revision() + (withReserves ? 1 : 0));
         if (request.getKnownRevision() != response.getRevision()) {
-            SettingsSynchronizer.Page page = settings.page(request.getAfter(), withReserves);
-            page.copies().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
+            SettingsSynchronizer.Page page = settings.readPage(request.getAfter(), withReserves);
+            page.settingsCommands().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
             response.setNext(page.nextCursor());
         }
         call.respond(response.build());

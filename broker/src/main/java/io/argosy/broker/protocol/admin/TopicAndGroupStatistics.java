@@ -52,7 +52,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetterCount(name));
         List<QueueView> queues = dependencies
                 .state()
-                .progress()
+                .consumerGroups()
                 .group(name)
                 .map(GroupView::queues)
                 .orElse(List.of());
@@ -62,11 +62,11 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
         long deletedUnread = 0;
         OptionalLong oldestMillis = OptionalLong.empty();
         for (TopicProgress progress :
-                TopicProgress.of(queues, dependencies.state().queues()::millisAt)) {
+                TopicProgress.of(queues, dependencies.state().queues()::storeTimeMillisAt)) {
             lag += progress.lag();
             inFlight += progress.inFlight();
             done += progress.completedCount();
-            deletedUnread += progress.deletedUnread();
+            deletedUnread += progress.deletedUnreadCount();
             oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
             dependencies
                     .topics()
@@ -100,10 +100,11 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                                 .isPresent()
                         || isActiveRetryTopic(group, topic))
                 .setAllFailSinceMillis(waiting.map(BackoffStatus::sinceMillis).orElse(0L))
-                .setAllFailRefused(waiting.filter(BackoffStatus::rejected).isPresent())
+                .setAllFailRefused(
+                        waiting.filter(BackoffStatus::lastFailureWasNack).isPresent())
                 .setDone(progress.completedCount())
-                .setDeletedUnread(progress.deletedUnread())
-                .setFailing(dependencies.state().progress().countFailing(group, topic.topicId()))
+                .setDeletedUnread(progress.deletedUnreadCount())
+                .setFailing(dependencies.state().consumerGroups().countFailingMessages(group, topic.topicId()))
                 .setAbsentFilters(
                         progress.lag() > progress.inFlight()
                                 ? dependencies.consumeService().countOfflineFilters(group, topic)
@@ -125,7 +126,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
     Optional<PendingRetries> pendingRetries(String group, List<QueueView> queues) {
         return RetryCounts.of(dependencies.state(), group, queues)
                 .map(counts -> PendingRetries.newBuilder()
-                        .setWaiting(counts.waiting())
+                        .setWaiting(counts.notYetDue())
                         .setDue(counts.due())
                         .build());
     }

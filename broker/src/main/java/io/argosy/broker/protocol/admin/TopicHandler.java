@@ -62,9 +62,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
      * The maximum product of consumer groups and new queues when a topic is extended to another broker group. The limit
      * is needed because a single log entry writes a state store row for each combination.
      */
-    private static final int READ_QUEUES_MAX = 200_000;
+    private static final int EXTEND_GROUP_QUEUE_PAIRS_MAX = 200_000;
 
-    private static final int SPREAD_BYTES_MAX = 1 << 20;
+    private static final int EXTEND_REQUEST_BYTES_MAX = 1 << 20;
 
     static final AdminStatus TOO_MANY_QUEUES = AdminResponses.failedPrecondition(
             "the broker group has reached its maximum number of queues: delete unused topics, or use"
@@ -81,7 +81,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 : requested;
     }
 
-    private boolean isNew(String name) {
+    private boolean isNewTopic(String name) {
         return dependencies.topics().topic(name).isEmpty();
     }
 
@@ -96,57 +96,66 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 ? dependencies.leader().topicDefaults().retention()
                 : Duration.ofMillis(request.getRetentionMillis());
         FullLogPolicy whenFull =
-                TopicProtoConverter.whenFull(request.getWhenFull()).orElse(FullLogPolicy.DELETE_OLDEST);
+                TopicProtoConverter.toFullLogPolicy(request.getWhenFull()).orElse(FullLogPolicy.DELETE_OLDEST);
         if (whenFull != FullLogPolicy.DELETE_OLDEST && call.rejectIfDisabled(Feature.SETTINGS)) {
             return;
         }
-        TopicType type = TopicProtoConverter.type(request.getType()).orElse(TopicType.NORMAL);
+        TopicType type = TopicProtoConverter.toTopicType(request.getType()).orElse(TopicType.NORMAL);
         if (type != TopicType.NORMAL && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }
         Optional<String> problem =
-                ResourceNames.topicProblem(request.getName()).or(() -> TopicLimits.problem(queueCount, retention));
+                ResourceNames.topicNameError(request.getName()).or(() -> TopicLimits.validate(queueCount, retention));
         if (call.rejectIfInvalid(problem)
-                || (isNew(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), queueCount))) {
+                || (isNewTopic(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), queueCount))) {
             return;
         }
         boolean chosen =
                 request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST || reserve.isPresent();
-        long changedMillis = chosen ? call.changeTime(SettingsTimestamp.CREATION, clock.millis()) : 0;
+        long changedMillis = chosen ? call.settingsChangeMillis(SettingsTimestamp.CREATION, clock.millis()) : 0;
         var command = new CreateTopic(
                 clock.millis(), request.getName(), queueCount, retention, whenFull, type, changedMillis, reserve);
         call.propose(command, TopicCommandOutcome.class, this::createResponse);
     }
 
-    void spreadTopic(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
+    void extendTopicToBrokerGroup(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
         long bytes = request.getLike().getReserveBytes();
-        reserveAdmission().admit(request.getName(), bytes != 0, bytes, call, reserve -> spread(request, reserve, call));
+        reserveAdmission()
+                .admit(
+                        request.getName(),
+                        bytes != 0,
+                        bytes,
+                        call,
+                        reserve -> proposeTopicExtension(request, reserve, call));
     }
 
-    private void spread(
+    private void proposeTopicExtension(
             SpreadTopicRequest request, Optional<TopicReserve> reserve, AdminCall<CreateTopicResponse> call) {
         if (call.rejectIfDisabled(Feature.SETTINGS_SYNC)) {
             return;
         }
         TopicInfo like = request.getLike();
         Duration retention = Duration.ofMillis(like.getRetentionMillis());
-        Optional<String> problem = ResourceNames.topicProblem(request.getName())
-                .or(() -> TopicLimits.problem(like.getQueueCount(), retention))
-                .or(() -> spreadProblem(request));
+        Optional<String> problem = ResourceNames.topicNameError(request.getName())
+                .or(() -> TopicLimits.validate(like.getQueueCount(), retention))
+                .or(() -> validateTopicExtension(request));
         if (call.rejectIfInvalid(problem)
-                || (isNew(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {
+                || (isNewTopic(request.getName())
+                        && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {
             return;
         }
         TopicSettings settings = new TopicSettings(
-                TopicProtoConverter.whenFull(like.getWhenFull()).or(() -> Optional.of(FullLogPolicy.DELETE_OLDEST)),
+                TopicProtoConverter.toFullLogPolicy(like.getWhenFull())
+                        .or(() -> Optional.of(FullLogPolicy.DELETE_OLDEST)),
                 Optional.of(retention),
                 Optional.empty(),
-                TopicProtoConverter.permission(like.getPermission()).or(() -> Optional.of(TopicPermission.READ_WRITE)),
+                TopicProtoConverter.toTopicPermission(like.getPermission())
+                        .or(() -> Optional.of(TopicPermission.READ_WRITE)),
                 OptionalInt.of(like.getQueueCount()),
                 OptionalInt.empty(),
-                like.getChangedMillis() == 0 ? 0 : call.changeTime(like.getChangedMillis(), clock.millis()));
+                like.getChangedMillis() == 0 ? 0 : call.settingsChangeMillis(like.getChangedMillis(), clock.millis()));
         List<Subscriber> readers = request.getReadersList().stream()
-                .map(TopicProtoConverter::reader)
+                .map(TopicProtoConverter::toSubscriber)
                 .toList();
         call.propose(
                 new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings.withReserve(reserve), readers),
@@ -154,13 +163,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 this::createResponse);
     }
 
-    static Optional<String> spreadProblem(SpreadTopicRequest request) {
-        if (TopicProtoConverter.type(request.getLike().getType()).equals(Optional.of(TopicType.FIFO))) {
+    static Optional<String> validateTopicExtension(SpreadTopicRequest request) {
+        if (TopicProtoConverter.toTopicType(request.getLike().getType()).equals(Optional.of(TopicType.FIFO))) {
             return Optional.of("a FIFO topic must be hosted on one broker group, because order is not preserved across"
                     + " broker groups");
         }
-        if ((long) request.getReadersCount() * request.getLike().getQueueCount() > READ_QUEUES_MAX
-                || request.getSerializedSize() > SPREAD_BYTES_MAX) {
+        if ((long) request.getReadersCount() * request.getLike().getQueueCount() > EXTEND_GROUP_QUEUE_PAIRS_MAX
+                || request.getSerializedSize() > EXTEND_REQUEST_BYTES_MAX) {
             return Optional.of("topic " + request.getName() + " has too many consumer groups to be spread with "
                     + request.getLike().getQueueCount()
                     + " queues. Request fewer queues with --queues, or remove the topic from unused consumer"
@@ -171,7 +180,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     + " filters with 'argosy group drop-filter'");
         }
         return request.getReadersList().stream()
-                .flatMap(reader -> ResourceNames.groupProblem(reader.getGroup()).stream())
+                .flatMap(reader -> ResourceNames.groupNameError(reader.getGroup()).stream())
                 .findFirst();
     }
 
@@ -185,13 +194,13 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             response.setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, reason))
                     .setTopic(AdminResponses.toProto(exists.topic(), clock.millis()));
         } else {
-            response.setStatus(failure(outcome));
+            response.setStatus(failureStatus(outcome));
         }
         return response.build();
     }
 
     /** Converts the failed outcome of a topic command to an error status. */
-    private AdminStatus failure(TopicCommandOutcome outcome) {
+    private AdminStatus failureStatus(TopicCommandOutcome outcome) {
         if (outcome instanceof TopicCommandOutcome.Missing missing) {
             return noSuchTopic(missing.name());
         }
@@ -220,8 +229,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         Optional<TopicView> topic = dependencies.topics().topic(name);
         Optional<AdminStatus> problem = topic.isEmpty()
                 ? Optional.of(noSuchTopic(name))
-                : reserve.flatMap(wanted -> dependencies.topics().reserveProblem(name, wanted))
-                        .map(this::failure);
+                : reserve.flatMap(wanted -> dependencies.topics().validateReserveBytes(name, wanted))
+                        .map(this::failureStatus);
         if (problem.isPresent()) {
             return AlterTopicResponse.newBuilder().setStatus(problem.get()).build();
         }
@@ -240,14 +249,14 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         Optional<Duration> retention =
                 Optional.of(Duration.ofMillis(request.getRetentionMillis())).filter(time -> !time.isZero());
         TopicSettings settings = new TopicSettings(
-                        TopicProtoConverter.whenFull(request.getWhenFull()),
+                        TopicProtoConverter.toFullLogPolicy(request.getWhenFull()),
                         retention,
-                        TopicProtoConverter.type(request.getType()),
-                        TopicProtoConverter.permission(request.getPermission()),
+                        TopicProtoConverter.toTopicType(request.getType()),
+                        TopicProtoConverter.toTopicPermission(request.getPermission()),
                         request.getQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(request.getQueueCount()),
                         OptionalInt.empty())
                 .withReserve(reserve);
-        if (!settings.isOfLevel2() && call.rejectIfDisabled(Feature.ORDER)) {
+        if (!settings.hasOnlyFeatureLevel2Attributes() && call.rejectIfDisabled(Feature.ORDER)) {
             return;
         }
         Optional<String> problem = limitsProblem(request, dependencies.topics().topic(request.getName()));
@@ -260,14 +269,14 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 : RetentionGracePeriod.forAnHour(now);
         long tooOld = old.equals(RetentionGracePeriod.NONE)
                 ? 0
-                : countStoredBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
-        long changedMillis = call.changeTime(request.getChangedMillis(), now);
+                : countMessagesStoredBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
+        long changedMillis = call.settingsChangeMillis(request.getChangedMillis(), now);
         var configure = new ConfigureTopic(
-                now, request.getName(), settings.withChangeTime(changedMillis).withGrace(old));
+                now, request.getName(), settings.withChangeTime(changedMillis).withRetentionGracePeriod(old));
         var admission = new RefuseBacklogAdmission(dependencies, call.caller());
         call.runOnLeader(() -> {
             Optional<TopicView> topic = dependencies.topics().topic(request.getName());
-            if (!call.failsPrecondition(topic.flatMap(found -> admission.alterProblem(
+            if (!call.rejectIfPreconditionFails(topic.flatMap(found -> admission.checkTopicChange(
                     found,
                     settings.whenFull().orElse(found.whenFull()),
                     settings.reserveBytesOr(found.reserveBytes()))))) {
@@ -280,7 +289,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     static Optional<String> limitsProblem(AlterTopicRequest request, Optional<TopicView> current) {
         int queueCount = request.getQueueCount();
         Duration retention = Duration.ofMillis(request.getRetentionMillis());
-        return TopicLimits.problem(
+        return TopicLimits.validate(
                         queueCount == 0 ? TopicLimits.QUEUES_MIN : queueCount,
                         retention.isZero() ? TopicLimits.RETENTION_MIN : retention)
                 .or(() -> current.filter(topic -> queueCount != 0 && queueCount < topic.queueCount())
@@ -289,7 +298,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     /** Counts the topic's messages that were stored before the given time. */
-    private long countStoredBefore(String name, long millis) {
+    private long countMessagesStoredBefore(String name, long millis) {
         QueueIndex queues = dependencies.state().queues();
         return dependencies.topics().topic(name).stream()
                 .flatMapToLong(topic -> IntStream.range(0, topic.queueCount()).mapToLong(queueId -> {
@@ -307,7 +316,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     .setTooOldThen(nowMillis < altered.topic().oldRetention().untilMillis() ? tooOld : 0)
                     .build();
         }
-        return response.setStatus(failure(outcome)).build();
+        return response.setStatus(failureStatus(outcome)).build();
     }
 
     void deleteTopic(DeleteTopicRequest request, AdminCall<DeleteTopicResponse> call) {
@@ -319,7 +328,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                 dependencies.quotas().release(Resource.TOPIC, request.getName());
                 response.setStatus(AdminResponses.OK).setUntilMillis(untilMillis);
             } else {
-                response.setStatus(failure(outcome));
+                response.setStatus(failureStatus(outcome));
             }
             return response.build();
         });
@@ -342,7 +351,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             call.respond(settings);
             return;
         }
-        call.runOnLeaderOr(settings, () -> {
+        call.runOnLeaderWithFallback(settings, () -> {
             // Measure all topics for the first page only.
             SpaceReporter reporter = dependencies.leader().space();
             SpaceReporter.Report space =
@@ -350,11 +359,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(dependencies);
             for (TopicView topic : page) {
                 TopicFigures.Builder figures = statistics.ofTopic(topic).toBuilder();
-                space.topic(topic).ifPresent(figures::setSpace);
+                space.topicSpace(topic).ifPresent(figures::setSpace);
                 response.addFigures(figures);
             }
             if (operator.canSeeCluster()) {
-                response.setLogSpace(space.log());
+                response.setLogSpace(space.logSpace());
             }
             call.respond(response.build());
         });
@@ -393,12 +402,15 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             response.setHasClients(clients.isTopicAnnounced(topic.name())
                     || !clients.pullConsumers(
                                     topic.name(),
-                                    group -> dependencies.state().progress().hasProgress(group, topic.topicId()))
+                                    group -> dependencies
+                                            .state()
+                                            .consumerGroups()
+                                            .hasProgress(group, topic.topicId()))
                             .isEmpty());
         }
         if (request.getWithReaders()) {
             AdminCaller operator = AdminCaller.current();
-            List<Subscriber> readers = dependencies.state().progress().subscribers(topic.topicId());
+            List<Subscriber> readers = dependencies.state().consumerGroups().subscribers(topic.topicId());
             readers.stream()
                     .filter(reader -> operator.canSeeGroup(reader.group()))
                     .forEach(reader -> response.addReaders(TopicProtoConverter.toProto(reader)));
@@ -410,11 +422,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         boolean seesCluster = AdminCaller.current().canSeeCluster();
-        call.runOnLeaderOr(response.build(), () -> {
+        call.runOnLeaderWithFallback(response.build(), () -> {
             SpaceReporter.Report space = dependencies.leader().space().recentReport();
-            space.topic(topic).ifPresent(response::setSpace);
+            space.topicSpace(topic).ifPresent(response::setSpace);
             if (seesCluster) {
-                response.setLogSpace(space.log());
+                response.setLogSpace(space.logSpace());
             }
             call.respond(response.build());
         });
@@ -422,17 +434,17 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     private void addUsage(TopicView topic, int queuesMax, DescribeTopicResponse.Builder response) {
         AdminCaller operator = AdminCaller.current();
-        dependencies.state().progress().subscribers(topic.topicId()).stream()
+        dependencies.state().consumerGroups().subscribers(topic.topicId()).stream()
                 .map(Subscriber::group)
                 .filter(operator::canSeeGroup)
                 .forEach(response::addConsumerGroups);
         IntStream.range(0, Math.min(topic.queueCount(), queuesMax))
-                .mapToObj(queueId -> dependencies.state().queues().newestMillis(topic.topicId(), queueId))
+                .mapToObj(queueId -> dependencies.state().queues().newestMessageMillis(topic.topicId(), queueId))
                 .flatMapToLong(OptionalLong::stream)
                 .max()
                 .ifPresent(newest -> response.setNewestMessageAgeMillis(Math.max(0, clock.millis() - newest)));
         TopicCounts waiting =
-                new PendingMessageCounter(dependencies.state().pending(), LOOKUPS_MAX).ofTopic(topic.topicId());
+                new PendingMessageCounter(dependencies.state().pending(), LOOKUPS_MAX).countInTopic(topic.topicId());
         response.setWaitingMessages(waiting.messages())
                 .setOpenTransactions(waiting.transactions())
                 .setMoreWaiting(waiting.truncated());

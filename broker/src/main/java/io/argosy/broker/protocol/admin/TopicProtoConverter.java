@@ -13,7 +13,7 @@ final class TopicProtoConverter {
 
     private TopicProtoConverter() {}
 
-    static Subscriber reader(TopicReader asked) {
+    static Subscriber toSubscriber(TopicReader asked) {
         return new Subscriber(
                 asked.getGroup(),
                 asked.getPulls(),
@@ -25,7 +25,7 @@ final class TopicProtoConverter {
 
     static TopicReader toProto(Subscriber reader) {
         TopicReader.Builder told =
-                TopicReader.newBuilder().setGroup(reader.group()).setPulls(reader.pulls());
+                TopicReader.newBuilder().setGroup(reader.group()).setPulls(reader.usesPullOffsets());
         reader.filters()
                 .forEach(filter -> told.addFilters(TopicReader.Filter.newBuilder()
                         .setExpression(filter.expression())
@@ -34,7 +34,7 @@ final class TopicProtoConverter {
         return told.build();
     }
 
-    static Optional<TopicType> type(io.argosy.proto.v1.TopicType asked) {
+    static Optional<TopicType> toTopicType(io.argosy.proto.v1.TopicType asked) {
         return switch (asked) {
             case TOPIC_TYPE_NORMAL -> Optional.of(TopicType.NORMAL);
             case TOPIC_TYPE_FIFO -> Optional.of(TopicType.FIFO);
@@ -49,7 +49,7 @@ final class TopicProtoConverter {
         };
     }
 
-    static Optional<FullLogPolicy> whenFull(io.argosy.proto.v1.WhenFull asked) {
+    static Optional<FullLogPolicy> toFullLogPolicy(io.argosy.proto.v1.WhenFull asked) {
         return switch (asked) {
             case WHEN_FULL_DELETE_OLDEST -> Optional.of(FullLogPolicy.DELETE_OLDEST);
             case WHEN_FULL_REFUSE -> Optional.of(FullLogPolicy.REFUSE);
@@ -64,7 +64,7 @@ final class TopicProtoConverter {
         };
     }
 
-    static Optional<TopicPermission> permission(io.argosy.proto.v1.TopicPermission asked) {
+    static Optional<TopicPermission> toTopicPermission(io.argosy.proto.v1.TopicPermission asked) {
         return switch (asked) {
             case TOPIC_PERMISSION_READ_WRITE -> Optional.of(TopicPermission.READ_WRITE);
             case TOPIC_PERMISSION_READ -> Optional.of(TopicPermission.READ);

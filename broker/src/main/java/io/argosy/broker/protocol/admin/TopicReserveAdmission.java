@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /**
  * Checks the reserve in a request that creates, alters or spreads a topic.
  *
- * @param reservesByTopic returns the sums of the reserves, as {@link TopicTable#reservedByPrefix} does
+ * @param reservesByTopic returns the sums of the reserves, as {@link TopicTable#reservedBytesByNamespacePrefix} does
  */
 record TopicReserveAdmission(
         AdminDependencies dependencies,
@@ -34,7 +34,7 @@ record TopicReserveAdmission(
         this(
                 dependencies,
                 () -> dependencies.leader().reserves().namespaces(),
-                () -> dependencies.topics().reservedByPrefix());
+                () -> dependencies.topics().reservedBytesByNamespacePrefix());
     }
 
     /**
@@ -43,7 +43,7 @@ record TopicReserveAdmission(
      *
      * @param reserveBytes the requested reserve; 0 if the request has none
      */
-    List<AccessPermission> permissions(String topic, long reserveBytes) {
+    List<AccessPermission> requiredPermissions(String topic, long reserveBytes) {
         AccessPermission manageTopic = new AccessPermission(Action.MANAGE, Resource.TOPIC, topic, false);
         boolean raises = reserveBytes
                 > dependencies
@@ -98,7 +98,7 @@ record TopicReserveAdmission(
 
     /** Returns the error that a change of the topic's reserve would get from the state machine. */
     Optional<String> capacityProblem(String topic, long currentBytes, long bytes) {
-        return TopicTable.reserveProblem(topic, currentBytes, withLimits(topic, bytes), reservesByTopic)
+        return TopicTable.validateReserveBytes(topic, currentBytes, withLimits(topic, bytes), reservesByTopic)
                 .map(tooLarge -> rejection(tooLarge).getMessage());
     }
 
@@ -106,7 +106,7 @@ record TopicReserveAdmission(
      * Returns why the caller cannot restore the deleted topic with its reserve under the given name. A caller that may
      * manage the cluster always can, so that a limit never makes messages unrecoverable. Call it on the leader.
      */
-    Optional<String> undeleteProblem(TopicView deleted, String name) {
+    Optional<String> checkUndelete(TopicView deleted, String name) {
         if (deleted.reserveBytes() == 0 || AdminCaller.current().isAllowed(Action.MANAGE, Resource.CLUSTER, "")) {
             return Optional.empty();
         }
@@ -118,7 +118,7 @@ record TopicReserveAdmission(
                         "the new name would take its reserve out of its namespace. Choose a name in that namespace")
                 : dependencies
                         .topics()
-                        .reserveProblem(name, wanted)
+                        .validateReserveBytes(name, wanted)
                         .map(tooLarge -> describe(tooLarge) + ". Lower other reserves");
         return problem.map(text -> "topic " + deleted.name() + " cannot be restored, because " + text
                 + ", or ask a user that may manage the cluster to restore the topic");
@@ -132,8 +132,9 @@ record TopicReserveAdmission(
                 : "the reserve of namespace " + problem.namespace();
         return "a reserve of " + ByteSizes.format(problem.reserveBytes()) + " does not fit: " + limit + " is "
                 + ByteSizes.format(problem.limitBytes() - withoutEffect) + ", and other topics have reserved "
-                + ByteSizes.format(Math.max(0, problem.othersBytes() - withoutEffect)) + ", which leaves "
-                + ByteSizes.format(Math.max(0, problem.limitBytes() - problem.othersBytes()));
+                + ByteSizes.format(Math.max(0, problem.bytesReservedByOtherTopics() - withoutEffect))
+                + ", which leaves "
+                + ByteSizes.format(Math.max(0, problem.limitBytes() - problem.bytesReservedByOtherTopics()));
     }
 
     /** Returns the error for a reserve that does not fit. */

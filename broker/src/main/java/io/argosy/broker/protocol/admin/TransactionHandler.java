@@ -30,7 +30,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
         boolean[] more = {false};
         int[] looks = {0};
         dependencies.state().pending().scanHalfMessages(0, Long.MAX_VALUE, half -> {
-            boolean parked = TransactionCheckScheduler.isParked(nowMillis - half.millis());
+            boolean parked = TransactionCheckScheduler.hasExhaustedChecks(nowMillis - half.millis());
             if (request.getParked() && !parked) {
                 return false; // The scan is oldest first, so no later transaction is old enough either.
             }
@@ -46,10 +46,10 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                     .ifPresent(message -> response.addTransactions(toProto(message, nowMillis, parked, redaction)));
             return true;
         });
-        response.setStatus(listStatus(request, response.getTransactionsCount(), more[0]));
+        response.setStatus(statusOfListResponse(request, response.getTransactionsCount(), more[0]));
         ListTransactionsResponse here = response.build();
         response.getTransactionsBuilderList().forEach(builder -> builder.setWithoutLeader(true));
-        call.runOnLeaderOr(response.build(), () -> call.respond(here));
+        call.runOnLeaderWithFallback(response.build(), () -> call.respond(here));
     }
 
     /**
@@ -57,7 +57,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
      *
      * @param more whether more transactions exist than were listed
      */
-    static AdminStatus listStatus(ListTransactionsRequest request, int listed, boolean more) {
+    static AdminStatus statusOfListResponse(ListTransactionsRequest request, int listed, boolean more) {
         return more && listed < request.getLimit()
                 ? AdminResponses.status(
                         AdminCode.ADMIN_CODE_OK,
@@ -72,7 +72,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
         long ageMillis = Math.max(0, nowMillis - half.dueMillis());
         return TransactionInfo.newBuilder()
                 .setTopic(dependencies.topics().nameOf(half.topicId()))
-                .setMessageId(content.label())
+                .setMessageId(content.messageIdOrUnreadableReason())
                 .addAllKeys(redaction.canRead(half.topicId()) ? content.keys() : List.of())
                 .setAgeMillis(ageMillis)
                 .setChecks(dependencies.transactionChecks().checkCount(half))
@@ -82,7 +82,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                                 dependencies.groupName(),
                                 half.topicId(),
                                 new Commit(),
-                                dependencies.state().pending().tickets().toClient(half.ticket()),
+                                dependencies.state().pending().tickets().toClientTicket(half.ticket()),
                                 content.id())
                         .encode())
                 .build();
@@ -112,14 +112,14 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                         ended -> call.end(
                                 switch (ended) {
                                     case DONE -> AdminResponses.OK;
-                                    case OPPOSITE ->
+                                    case CONFLICTING_OUTCOME ->
                                         AdminResponses.failedPrecondition("the transaction was "
                                                 + (request.getCommit() ? "rolled back" : "committed")
                                                 + " already");
                                     case UNKNOWN_TRANSACTION ->
                                         AdminResponses.notFound(
                                                 "the transaction is not open: it ended so long ago that the broker no longer knows its outcome");
-                                    case ELSEWHERE ->
+                                    case OTHER_BROKER_GROUP ->
                                         AdminResponses.invalid("the transaction belongs to another broker group");
                                     case BUSY ->
                                         AdminResponses.failedPrecondition(

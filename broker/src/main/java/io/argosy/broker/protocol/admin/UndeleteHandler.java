@@ -34,9 +34,9 @@ import java.util.stream.Stream;
  */
 record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
-    private static final String TOPIC = "topic";
-    private static final String GROUP = "group";
-    private static final int CONSUMERS_SHOWN = 10;
+    private static final String TOPIC_KIND = "topic";
+    private static final String GROUP_KIND = "group";
+    private static final int LISTED_CONSUMERS_MAX = 10;
 
     /** Returns the name that the topic or consumer group will have once it is restored. */
     static String newName(UndeleteRequest request) {
@@ -46,7 +46,9 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     void list(ListDeletedRequest request, AdminCall<ListDeletedResponse> call) {
         AdminCaller operator = AdminCaller.current();
         int size = AdminResponses.pageSize(request.getLimit());
-        List<DeletedInfo> found = (request.getGroups() ? groups(request, operator) : topics(request, operator))
+        List<DeletedInfo> found = (request.getGroups()
+                        ? deletedGroups(request, operator)
+                        : deletedTopics(request, operator))
                 .limit(size + 1L)
                 .toList();
         call.respond(ListDeletedResponse.newBuilder()
@@ -61,33 +63,33 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                 && (request.getName().isEmpty() || request.getName().equals(name));
     }
 
-    private Stream<DeletedInfo> topics(ListDeletedRequest request, AdminCaller operator) {
+    private Stream<DeletedInfo> deletedTopics(ListDeletedRequest request, AdminCaller operator) {
         return dependencies
                 .topics()
-                .deleted()
+                .softDeletedTopics()
                 .filter(topic -> matches(request, topic.topicId(), topic.name()) && operator.canSeeTopic(topic.name()))
                 .sorted(Comparator.comparingInt(TopicView::topicId))
                 .map(topic -> DeletedInfo.newBuilder()
                         .setName(topic.name())
                         .setId(topic.topicId())
-                        .setUntilMillis(topic.deletedUntilMillis())
+                        .setUntilMillis(topic.restorableUntilMillis())
                         .setMessages(new TopicAndGroupStatistics(dependencies)
                                 .ofTopic(topic)
                                 .getMessages())
-                        .addAllProgress(dependencies.state().progress().subscribers(topic.topicId()).stream()
+                        .addAllProgress(dependencies.state().consumerGroups().subscribers(topic.topicId()).stream()
                                 .map(Subscriber::group)
                                 .filter(operator::canSeeGroup)
                                 .toList())
                         .build());
     }
 
-    private Stream<DeletedInfo> groups(ListDeletedRequest request, AdminCaller operator) {
-        return dependencies.state().progress().deleted().stream()
+    private Stream<DeletedInfo> deletedGroups(ListDeletedRequest request, AdminCaller operator) {
+        return dependencies.state().consumerGroups().deleted().stream()
                 .filter(group -> matches(request, group.groupId(), group.name()) && operator.canSeeGroup(group.name()))
                 .map(group -> DeletedInfo.newBuilder()
                         .setName(group.name())
                         .setId(group.groupId())
-                        .setUntilMillis(group.untilMillis())
+                        .setUntilMillis(group.restorableUntilMillis())
                         .addAllProgress(group.topicIds().stream()
                                 .flatMap(id -> dependencies.topics().topic(id).stream())
                                 .map(TopicView::name)
@@ -99,33 +101,33 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     private Optional<TopicView> deletedTopic(int id, String name) {
         return dependencies
                 .topics()
-                .topicOrDeleted(id)
+                .topicIncludingDeleted(id)
                 .filter(topic -> topic.isDeleted() && topic.name().equals(name));
     }
 
     void undeleteTopic(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = newName(request);
-        if (call.rejectIfInvalid(ResourceNames.topicProblem(name))) {
+        if (call.rejectIfInvalid(ResourceNames.topicNameError(name))) {
             return;
         }
         Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
         if (deleted.isEmpty()) {
             AdminStatus status = okIfRestored(
-                    TOPIC, request, dependencies.topics().topic(name).map(TopicView::topicId));
+                    TOPIC_KIND, request, dependencies.topics().topic(name).map(TopicView::topicId));
             call.respond(
                     status.equals(AdminResponses.OK)
-                            ? withTransactions(request.getId())
+                            ? responseWithTransactionCount(request.getId())
                                     .setStatus(status)
                                     .build()
                             : UndeleteResponse.newBuilder().setStatus(status).build());
             return;
         }
-        if (call.failsPrecondition(new TopicReserveAdmission(dependencies)
-                .undeleteProblem(deleted.get(), name)
-                .or(() -> new RefuseBacklogAdmission(dependencies, call.caller()).undeleteProblem(deleted.get())))) {
+        if (call.rejectIfPreconditionFails(new TopicReserveAdmission(dependencies)
+                .checkUndelete(deleted.get(), name)
+                .or(() -> new RefuseBacklogAdmission(dependencies, call.caller()).checkUndelete(deleted.get())))) {
             return;
         }
-        SortedMap<String, SortedSet<String>> pulling = consumersAtRisk(deleted.get(), request);
+        SortedMap<String, SortedSet<String>> pulling = consumersThatCouldSkipMessages(deleted.get(), request);
         if (!pulling.isEmpty()) {
             call.end(AdminResponses.failedPrecondition(
                     "pull consumers or remoting consumers of topic " + name + " are connected: " + visibleName(pulling)
@@ -136,7 +138,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         } else if (request.getDryRun()) {
             call.end(AdminResponses.OK);
         } else {
-            UndeleteResponse.Builder response = withTransactions(request.getId());
+            UndeleteResponse.Builder response = responseWithTransactionCount(request.getId());
             long now = clock.millis();
             call.propose(
                     RestoreOrPurgeDeleted.ofTopic(
@@ -144,17 +146,18 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                             request.getId(),
                             undoAction(request),
                             call.restorableUntil(false, now),
-                            call.changeTime(request.getChangedMillis(), now),
+                            call.settingsChangeMillis(request.getChangedMillis(), now),
                             name),
                     Result.class,
-                    result -> response.setStatus(status(result, TOPIC, request)).build());
+                    result -> response.setStatus(status(result, TOPIC_KIND, request))
+                            .build());
         }
     }
 
-    private UndeleteResponse.Builder withTransactions(int topicId) {
+    private UndeleteResponse.Builder responseWithTransactionCount(int topicId) {
         PendingMessageCounter.TopicCounts waiting = new PendingMessageCounter(
                         dependencies.state().pending(), DelayedMessageHandler.LOOKUPS_MAX)
-                .ofTopic(topicId);
+                .countInTopic(topicId);
         return UndeleteResponse.newBuilder()
                 .setOpenTransactions(waiting.transactions())
                 .setMoreWaiting(waiting.truncated());
@@ -166,17 +169,18 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
      * newer topic. For example, a consumer may have reached offset 50 in the deleted topic and 212 in the newer one.
      * After the restore, it would skip offsets 50 to 211.
      */
-    private SortedMap<String, SortedSet<String>> consumersAtRisk(TopicView old, UndeleteRequest request) {
+    private SortedMap<String, SortedSet<String>> consumersThatCouldSkipMessages(
+            TopicView old, UndeleteRequest request) {
         String name = newName(request);
         Optional<TopicView> now = dependencies.topics().topic(name);
         List<TopicView> others = Stream.concat(
                         now.stream(),
                         dependencies
                                 .topics()
-                                .deleted()
+                                .softDeletedTopics()
                                 .filter(other -> other.name().equals(name)
                                         && (!name.equals(old.name())
-                                                || other.deletedUntilMillis() > old.deletedUntilMillis())))
+                                                || other.restorableUntilMillis() > old.restorableUntilMillis())))
                 .toList();
         if (others.isEmpty() || (now.isPresent() && !request.getReplace())) {
             return Collections.emptySortedMap();
@@ -187,8 +191,8 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                 .pullConsumers(
                         name,
                         group -> Stream.concat(others.stream(), Stream.of(old))
-                                .anyMatch(
-                                        topic -> dependencies.state().progress().hasProgress(group, topic.topicId())));
+                                .anyMatch(topic ->
+                                        dependencies.state().consumerGroups().hasProgress(group, topic.topicId())));
     }
 
     private static String visibleName(SortedMap<String, SortedSet<String>> consumers) {
@@ -196,7 +200,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         List<String> named = consumers.entrySet().stream()
                 .filter(group -> operator.canSeeGroup(group.getKey()))
                 .flatMap(group -> group.getValue().stream().map(id -> id + " of consumer group " + group.getKey()))
-                .limit(CONSUMERS_SHOWN)
+                .limit(LISTED_CONSUMERS_MAX)
                 .toList();
         int others = consumers.values().stream().mapToInt(Collection::size).sum() - named.size();
         return named.isEmpty()
@@ -206,15 +210,17 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void undeleteGroup(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = newName(request);
-        if (call.rejectIfInvalid(ResourceNames.groupProblem(name))) {
+        if (call.rejectIfInvalid(ResourceNames.groupNameError(name))) {
             return;
         }
-        if (dependencies.state().progress().deleted().stream()
+        if (dependencies.state().consumerGroups().deleted().stream()
                 .noneMatch(group ->
                         group.groupId() == request.getId() && group.name().equals(request.getName()))) {
             call.end(okIfRestored(
-                    GROUP, request, dependencies.state().progress().group(name).map(GroupView::groupId)));
-        } else if (!ConsumerGroupHandler.rejectIfConnected(dependencies, name, call)) {
+                    GROUP_KIND,
+                    request,
+                    dependencies.state().consumerGroups().group(name).map(GroupView::groupId)));
+        } else if (!ConsumerGroupHandler.rejectIfConsumersConnected(dependencies, name, call)) {
             if (request.getDryRun()) {
                 call.end(AdminResponses.OK);
                 return;
@@ -227,23 +233,23 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                             undoAction(request),
                             outcome -> call.end(
                                     outcome instanceof Outcome.Done<?> done
-                                            ? status((Result) done.result(), GROUP, request)
-                                            : AdminResponses.ofGroupChange(outcome, "argosy group list")));
+                                            ? status((Result) done.result(), GROUP_KIND, request)
+                                            : AdminResponses.statusOfGroupChange(outcome, "argosy group list")));
         }
     }
 
     void purgeTopic(PurgeTopicRequest request, AdminCall<DeleteTopicResponse> call) {
         Optional<TopicView> topic = deletedTopic(request.getId(), request.getName());
         if (topic.isEmpty()) {
-            call.end(notFound(TOPIC, request.getName()));
+            call.end(notFound(TOPIC_KIND, request.getName()));
             return;
         }
         call.propose(
                 RestoreOrPurgeDeleted.purgeTopic(
-                        clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
+                        clock.millis(), request.getId(), topic.get().restorableUntilMillis()),
                 Result.class,
                 result -> DeleteTopicResponse.newBuilder()
-                        .setStatus(result == Result.DONE ? AdminResponses.OK : notFound(TOPIC, request.getName()))
+                        .setStatus(result == Result.DONE ? AdminResponses.OK : notFound(TOPIC_KIND, request.getName()))
                         .build());
     }
 

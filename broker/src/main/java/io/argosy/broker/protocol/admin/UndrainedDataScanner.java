@@ -41,9 +41,9 @@ final class UndrainedDataScanner {
     static DescribeLeftResponse.Builder scan(
             ReplicatedState state, Map<String, GroupSubscriptions> subscriptions, String brokerGroup, int looksMax) {
         UndrainedDataScanner look = new UndrainedDataScanner(state, subscriptions);
-        look.topics();
+        look.scanTopics();
         look.addDeletedTopics();
-        look.countPending(looksMax);
+        look.countPendingMessages(looksMax);
         state.settings()
                 .current()
                 .filter(settings -> settings.version().ownerGroup().equals(brokerGroup))
@@ -55,16 +55,16 @@ final class UndrainedDataScanner {
         return Left.newBuilder().setKind(kind);
     }
 
-    private void topics() {
+    private void scanTopics() {
         // The number of consumed messages, by topic ID and consumer group.
         Map<Integer, SortedMap<String, Long>> done = new HashMap<>();
         Map<Integer, long[]> stored = new HashMap<>();
         List<TopicView> topics = state.topics().all();
         topics.forEach(topic -> stored.put(topic.topicId(), retainedCounts(topic)));
-        for (String group : state.progress().groups()) {
+        for (String group : state.consumerGroups().groups()) {
             List<QueueView> progress =
-                    state.progress().group(group).map(GroupView::queues).orElse(List.of());
-            if (!state.progress().settings(group).startsAtTheEnd()) {
+                    state.consumerGroups().group(group).map(GroupView::queues).orElse(List.of());
+            if (!state.consumerGroups().settings(group).startsAtTheEnd()) {
                 GroupSubscriptions reading = subscriptions.get(group);
                 if (reading != null) {
                     topics.stream()
@@ -86,13 +86,13 @@ final class UndrainedDataScanner {
         for (TopicView topic : topics) {
             long messages = Arrays.stream(stored.getOrDefault(topic.topicId(), new long[0]))
                     .sum();
-            topic(topic, messages, done.getOrDefault(topic.topicId(), new TreeMap<>()));
+            addUnreadMessagesOfTopic(topic, messages, done.getOrDefault(topic.topicId(), new TreeMap<>()));
         }
     }
 
     private void addDeletedTopics() {
         state.topics()
-                .deleted()
+                .softDeletedTopics()
                 .forEach(topic -> response.addDeletedTopics(HeldTopic.newBuilder()
                         .setName(topic.name())
                         .setMessages(Arrays.stream(retainedCounts(topic)).sum())));
@@ -113,18 +113,18 @@ final class UndrainedDataScanner {
      *
      * @param done the consumed messages per consumer group; a queue that a group never read counts as unread
      */
-    private void topic(TopicView topic, long messages, SortedMap<String, Long> done) {
+    private void addUnreadMessagesOfTopic(TopicView topic, long messages, SortedMap<String, Long> done) {
         String name = topic.name();
         if (ResourceNames.isDlqTopic(name)) {
             String group = name.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
             long sentBack = done.getOrDefault(ResourceNames.REDRIVE_PREFIX + group, 0L);
             done.remove(ResourceNames.REDRIVE_PREFIX + group);
-            add(remainingItem(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
+            addRemainingItem(remainingItem(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
         } else if (done.isEmpty()) {
-            add(remainingItem(Left.Kind.UNREAD).setTopic(name), messages);
+            addRemainingItem(remainingItem(Left.Kind.UNREAD).setTopic(name), messages);
         }
         done.forEach((group, read) ->
-                add(remainingItem(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
+                addRemainingItem(remainingItem(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
         if (topic.isFifo()) {
             response.addLeft(remainingItem(Left.Kind.FIFO_TOPIC).setTopic(name));
         }
@@ -134,7 +134,7 @@ final class UndrainedDataScanner {
         }
     }
 
-    private void add(Left.Builder left, long count) {
+    private void addRemainingItem(Left.Builder left, long count) {
         if (count > 0) {
             response.addLeft(left.setCount(count));
         }
@@ -144,7 +144,7 @@ final class UndrainedDataScanner {
      * Counts delayed messages and open transactions. Ignores those of deleted topics, which stay in the state store
      * until they are due.
      */
-    private void countPending(int looksMax) {
+    private void countPendingMessages(int looksMax) {
         long all = state.pending().totals().messages();
         if (all == 0) {
             return;
@@ -165,14 +165,14 @@ final class UndrainedDataScanner {
         };
         // Delayed and transactional messages are stored in the log, until retention copies them to the state store.
         // Scan the log first, so that a message that is copied during the scan is not missed.
-        state.pending().scanInLogBackwards(count);
+        state.pending().scanMessagesInLogBackwards(count);
         if (looks[0] < looksMax) {
             state.pending().scanMessageRows(0, Long.MAX_VALUE, true, count);
         }
         boolean more = looks[0] == looksMax;
-        add(transactions.setMore(more), transactions.getCount());
+        addRemainingItem(transactions.setMore(more), transactions.getCount());
         // If the scan reached its limit, count the uninspected messages as delayed, because those are more common than
         // transactional ones.
-        add(delayed.setMore(more), more ? all - transactions.getCount() : delayed.getCount());
+        addRemainingItem(delayed.setMore(more), more ? all - transactions.getCount() : delayed.getCount());
     }
 }

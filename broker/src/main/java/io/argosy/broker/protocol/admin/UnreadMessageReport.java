@@ -41,7 +41,7 @@ final class UnreadMessageReport {
                 .setTopic(risk.topic().name())
                 .setGroup(risk.backlog().slowestGroup().orElse(""))
                 .setUnreadBytes(risk.backlog().unreadBytes())
-                .setShareBytes(risk.shareBytes())
+                .setShareBytes(risk.poolShareBytes())
                 .setIsProtected(risk.isProtected())
                 .setConsequence(
                         switch (risk.consequence()) {

@@ -18,7 +18,8 @@ final class UserSecretEncryptor {
 
     private static final AdminStatus PLAINTEXT_ERROR = AdminResponses.failedPrecondition(
             "a secret can be sent to this broker only over TLS. This secret was sent in plaintext"
-                    + " and may have been intercepted, so choose a different secret. Then " + TlsUse.CLI_ADVICE);
+                    + " and may have been intercepted, so choose a different secret. Then "
+                    + TlsUse.TLS_REQUIRED_CLI_HINT);
 
     private static final AdminStatus CANNOT_DECRYPT = AdminResponses.failedPrecondition(
             "the servers cannot read the users' secrets, because the cluster secret was changed"

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  * @param group the name of the broker group
  * @param groupSettings returns the retry policy of a consumer group, given its full name
  * @param limits the limits on connections and memory, which all protocols share
- * @param peers resolves the peer port addresses of the other replicas
+ * @param peerAddressLookup resolves the peer port addresses of the other replicas
  * @param prover authenticates to the other replicas with the cluster secret
  */
 public record BrokerServices(
@@ -45,7 +45,7 @@ public record BrokerServices(
         Supplier<Namespaces> namespaces,
         UserQuotaRegistry quotas,
         Function<String, ClientSettingsPolicy> groupSettings,
-        Function<ReplicaId, Optional<InetSocketAddress>> peers,
+        Function<ReplicaId, Optional<InetSocketAddress>> peerAddressLookup,
         PeerProver prover,
         ClientLimits limits,
         MonotonicScheduler timers,
@@ -56,6 +56,6 @@ public record BrokerServices(
      * 16 MiB. The limit keeps a throttled user from taking the request memory of other users.
      */
     public long throttledBytesMax() {
-        return Math.min(16L << 20, limits.requestBudget().max() / 8);
+        return Math.min(16L << 20, limits.requestBudget().capacityBytes() / 8);
     }
 }

@@ -35,7 +35,7 @@ public final class ErrorStatusMapper {
      * without an API equivalent becomes INTERNAL_ERROR or BAD_REQUEST. The error text is kept, so it still begins with
      * the name of the original code.
      */
-    public static Optional<BrokerError> error(Status status) {
+    public static Optional<BrokerError> toBrokerError(Status status) {
         if (status.getCode() == Code.OK) {
             return Optional.empty();
         }

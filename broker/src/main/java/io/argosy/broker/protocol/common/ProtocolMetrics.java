@@ -6,9 +6,9 @@ import java.util.function.LongSupplier;
 /** Registers the metrics of a client protocol. */
 public interface ProtocolMetrics {
 
-    void total(String name, String description, LongSupplier total);
+    void registerCounter(String name, String description, LongSupplier total);
 
-    void gauge(String name, String description, DoubleSupplier value);
+    void registerGauge(String name, String description, DoubleSupplier value);
 
     /** Returns a recorder for the latency and errors of requests, which are reported under the given method name. */
     RequestMeter requestMeter(String method);

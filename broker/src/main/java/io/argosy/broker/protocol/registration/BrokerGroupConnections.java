@@ -21,7 +21,8 @@ public final class BrokerGroupConnections implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final int RESPONSE_BYTES_MAX = Math.max(2 * ClusterSettingsValidator.BYTES_MAX, PAGE_BYTES_MAX);
+    private static final int RESPONSE_BYTES_MAX =
+            Math.max(2 * ClusterSettingsValidator.SETTINGS_BYTES_MAX, PAGE_BYTES_MAX);
 
     private final Supplier<List<BrokerGroup>> otherGroups;
     private final PeerChannels channels;
@@ -29,7 +30,7 @@ public final class BrokerGroupConnections implements AutoCloseable {
 
     public BrokerGroupConnections(Supplier<List<BrokerGroup>> otherGroups, PeerProver prover) {
         this.otherGroups = otherGroups;
-        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+        this.channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
     }
 
     /** A broker group and the admin address of its leader, or of any connected replica if it has no leader. */

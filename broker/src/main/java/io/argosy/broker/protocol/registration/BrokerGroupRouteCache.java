@@ -71,14 +71,14 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     // The following fields are confined to this class's thread.
     private final FifoTopicLocations fifoTopics;
-    private final List<Runnable> callbacks = new ArrayList<>();
+    private final List<Runnable> refreshCallbacks = new ArrayList<>();
     private int nameServerIndex;
     private boolean requestInFlight;
     private boolean refreshPending;
     private String lastIssue = "";
 
     private record CachedGroup(
-            GroupRoutes view, BrokerGroup group, Map<String, TopicRoute> topics, Set<String> fifoTopics) {}
+            GroupRoutes routes, BrokerGroup group, Map<String, TopicRoute> topics, Set<String> fifoTopics) {}
 
     /**
      * Creates an empty cache.
@@ -97,7 +97,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         this.ownGroup = ownGroup;
         this.selfId = selfId;
         this.nameServers = List.copyOf(nameServers);
-        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+        this.channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
         this.refreshInterval = refreshInterval;
         this.thread = new ScheduledThreadPoolExecutor(
                 1, DaemonThreads.named("other-groups-" + selfId), new ThreadPoolExecutor.DiscardPolicy());
@@ -123,7 +123,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             return Optional.empty();
         }
         return Optional.of(cachedGroups.values().stream()
-                .filter(group -> !group.view.getNoSettings())
+                .filter(group -> !group.routes.getNoSettings())
                 .map(CachedGroup::group)
                 .toList());
     }
@@ -134,11 +134,11 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     /** Returns a number that changes when the replica restarts; 0 if no name server has reported the replica. */
-    public long process(int replicaId) {
+    public long incarnationOf(int replicaId) {
         return ownRoute.stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(replica -> replica.id() == replicaId)
-                .mapToLong(Replica::process)
+                .mapToLong(Replica::incarnation)
                 .findFirst()
                 .orElse(0);
     }
@@ -150,7 +150,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     public boolean usesLegacyAutoCreate(int replicaId) {
         return ownRoute.stream()
                 .flatMap(group -> group.replicas().stream())
-                .anyMatch(replica -> replica.id() == replicaId && replica.createsByName());
+                .anyMatch(replica -> replica.id() == replicaId && replica.usesLegacyAutoCreatePlacement());
     }
 
     /**
@@ -182,7 +182,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     @Override
     public List<String> formerConsumerGroups(String topic) {
         return cachedGroups.values().stream()
-                .flatMap(group -> group.view.getFormerReadersList().stream())
+                .flatMap(group -> group.routes.getFormerReadersList().stream())
                 .filter(reader -> reader.getBegunTopicsList().contains(topic))
                 .map(GroupRetries::getGroup)
                 .distinct()
@@ -190,8 +190,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     @Override
-    public void checkCreation(String topic, Consumer<Optional<String>> listener) {
-        refresh(() -> listener.accept(checkCreation(topic)));
+    public void checkTopicCreation(String topic, Consumer<Optional<String>> listener) {
+        refresh(() -> listener.accept(checkTopicCreation(topic)));
     }
 
     /** Runs the task after the next name server request succeeds or fails, or at once without name servers. */
@@ -201,7 +201,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             return;
         }
         thread.execute(() -> {
-            callbacks.add(task);
+            refreshCallbacks.add(task);
             // The response to a request in flight may be too old, so the task then waits for the next request.
             if (!requestInFlight) {
                 fetch();
@@ -209,12 +209,12 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         });
     }
 
-    private Optional<String> checkCreation(String topic) {
+    private Optional<String> checkTopicCreation(String topic) {
         List<TopicQueues> placements = placements(topic);
         if (!placements.isEmpty()) {
             return Optional.of("it is hosted on broker group "
                     + placements.stream()
-                            .map(placement -> name(placement.group()))
+                            .map(placement -> formatNameAndAddresses(placement.group()))
                             .collect(Collectors.joining(", "))
                     + ": refresh its route");
         }
@@ -228,9 +228,10 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         // D18), so the topic is never created in two broker groups.
         List<BrokerGroup> all = new ArrayList<>(groups());
         all.add(ownRoute.orElseGet(this::placeholderGroup));
-        return RouteEncoder.autoCreateGroup(topic, all)
+        return RouteEncoder.brokerGroupForNewTopic(topic, all)
                 .filter(group -> !group.name().equals(ownGroup))
-                .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
+                .map(group ->
+                        "it is being created in broker group " + formatNameAndAddresses(group) + ": refresh its route");
     }
 
     /** Describes this broker group with only this replica, until a name server reports the real one. */
@@ -239,7 +240,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         return new BrokerGroup(ownGroup, Optional.empty(), 0, Optional.empty(), onlySelf, Optional.of(1));
     }
 
-    private static String name(BrokerGroup group) {
+    private static String formatNameAndAddresses(BrokerGroup group) {
         return group.name() + " ("
                 + group.replicas().stream()
                         .map(replica -> new HostPort(replica.clientHost(), replica.clientPort()).toString())
@@ -260,19 +261,20 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
             return;
         }
         requestInFlight = true;
-        List<Runnable> answered = List.copyOf(callbacks);
-        callbacks.clear();
+        List<Runnable> answered = List.copyOf(refreshCallbacks);
+        refreshCallbacks.clear();
         HostPort nameServer = nameServers.get(nameServerIndex % nameServers.size());
-        var unused = channels.call(nameServer.unresolved(), RoutesGrpc.getDescribeRoutesMethod(), request(), TIMEOUT)
+        var unused = channels.call(
+                        nameServer.unresolved(), RoutesGrpc.getDescribeRoutesMethod(), buildRoutesRequest(), TIMEOUT)
                 .whenComplete((response, failure) -> thread.execute(() -> {
                     requestInFlight = false;
                     if (failure == null) {
                         applyRoutes(response);
                     } else {
-                        failed(failure);
+                        onFetchFailed(failure);
                     }
                     answered.forEach(BrokerGroupRouteCache::runCallback);
-                    if (!callbacks.isEmpty()) {
+                    if (!refreshCallbacks.isEmpty()) {
                         fetch();
                     }
                 }));
@@ -292,21 +294,21 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         fetch();
     }
 
-    private DescribeRoutesRequest request() {
+    private DescribeRoutesRequest buildRoutesRequest() {
         DescribeRoutesRequest.Builder request =
                 DescribeRoutesRequest.newBuilder().setOwnGroup(ownGroup);
         for (CachedGroup group : cachedGroups.values()) {
             request.addKnown(KnownTopics.newBuilder()
-                    .setGroupName(group.view.getName())
-                    .setGroupUuid(group.view.getGroupUuid())
-                    .setTerm(group.view.getTerm())
-                    .setTopicsVersion(group.view.getTopicsVersion()));
+                    .setGroupName(group.routes.getName())
+                    .setGroupUuid(group.routes.getGroupUuid())
+                    .setTerm(group.routes.getTerm())
+                    .setTopicsVersion(group.routes.getTopicsVersion()));
         }
         return request.build();
     }
 
     /** Handles a failed request for routes. The next request goes to the next name server. */
-    private void failed(Throwable failure) {
+    private void onFetchFailed(Throwable failure) {
         channels.disconnect();
         nameServerIndex++;
         String issue = String.valueOf(failure.getMessage());
@@ -370,7 +372,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 view.getTerm(),
                 view.getLeaderId() == 0 ? Optional.empty() : Optional.of(view.getLeaderId()),
                 view.getReplicasList().stream()
-                        .map(BrokerGroupRouteCache::replica)
+                        .map(BrokerGroupRouteCache::toReplica)
                         .toList(),
                 create.getEnabled() ? Optional.of(create.getQueueCount()) : Optional.empty(),
                 view.getLeaving());
@@ -384,7 +386,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         return Optional.of(new UUID(buffer.getLong(), buffer.getLong()));
     }
 
-    private static Replica replica(RoutedReplica routed) {
+    private static Replica toReplica(RoutedReplica routed) {
         ReplicaAddress address = routed.getAddress();
         return new Replica(
                 address.getReplicaId(),

@@ -32,7 +32,7 @@ public record BrokerRoutes(
         implements RouteSource {
 
     @Override
-    public List<BrokerGroup> groups() {
+    public List<BrokerGroup> routedGroupNames() {
         View view = leadership.view();
         return List.of(new BrokerGroup(
                 groupName,
@@ -46,11 +46,11 @@ public record BrokerRoutes(
 
     @Override
     public boolean isDraining() {
-        return topics.stage() != BrokerGroupStage.SERVING;
+        return topics.brokerGroupStage() != BrokerGroupStage.SERVING;
     }
 
     @Override
-    public int batchVersion(String group) {
+    public int newestAcceptedBatchVersion(String group) {
         if (!group.equals(groupName)) {
             return 0;
         }
@@ -66,7 +66,7 @@ public record BrokerRoutes(
     public List<TopicQueues> placements(String topic) {
         return topics.topic(topic)
                 .map(view -> List.of(new TopicQueues(
-                        groups().get(0),
+                        routedGroupNames().get(0),
                         view.queueCount(),
                         view.isFifo()
                                 ? List.of(MessageType.FIFO)

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remoteRoutes) implements RouteSource {
 
     @Override
-    public List<BrokerGroup> groups() {
+    public List<BrokerGroup> routedGroupNames() {
         return Stream.concat(localGroups().stream(), remoteRoutes.groups().stream())
                 .sorted(Comparator.comparing(BrokerGroup::name))
                 .toList();
@@ -22,7 +22,9 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
 
     @Override
     public List<BrokerGroup> localGroups() {
-        return localRoutes.groups().stream().map(this::withAvailability).toList();
+        return localRoutes.routedGroupNames().stream()
+                .map(this::withAvailability)
+                .toList();
     }
 
     /**
@@ -47,12 +49,12 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remot
     }
 
     @Override
-    public int batchVersion(String group) {
-        return localRoutes.batchVersion(group);
+    public int newestAcceptedBatchVersion(String group) {
+        return localRoutes.newestAcceptedBatchVersion(group);
     }
 
     @Override
-    public void whenRouteFresh(String topic, Runnable callback) {
+    public void runWhenRouteIsFresh(String topic, Runnable callback) {
         if (placements(topic).isEmpty()) {
             remoteRoutes.refresh(callback);
         } else {

@@ -38,7 +38,7 @@ public final class ClusterSettingsSync {
     private final SettingsSyncStartupGate startupGate;
     private final InstantSource clock;
     private final AtomicBoolean requestInFlight = new AtomicBoolean();
-    private int roundRobin;
+    private int roundRobinIndex;
     private volatile String lastIssue = "";
 
     public ClusterSettingsSync(
@@ -71,10 +71,10 @@ public final class ClusterSettingsSync {
     }
 
     private Target nextTarget(List<Target> others) {
-        roundRobin++;
-        Target inTurn = others.get(
-                Math.floorMod(startupGate.isOpen() ? roundRobin / NON_OWNER_POLL_PERIOD : roundRobin, others.size()));
-        return roundRobin % NON_OWNER_POLL_PERIOD == 0
+        roundRobinIndex++;
+        Target inTurn = others.get(Math.floorMod(
+                startupGate.isOpen() ? roundRobinIndex / NON_OWNER_POLL_PERIOD : roundRobinIndex, others.size()));
+        return roundRobinIndex % NON_OWNER_POLL_PERIOD == 0
                 ? inTurn
                 : settings.current()
                         .flatMap(own -> others.stream()
@@ -109,7 +109,7 @@ public final class ClusterSettingsSync {
                 || !shouldSync()) {
             return;
         }
-        ReplaceClusterSettings theirs = ClusterSettingsConverter.command(
+        ReplaceClusterSettings theirs = ClusterSettingsConverter.toCommand(
                 clock.millis(), ReplaceClusterSettings.NO_BASE_VERSION, response.getTable());
         Optional<ReplaceClusterSettings> own = settings.current();
         if (own.isPresent()

@@ -52,7 +52,7 @@ public final class GroupNameTenureTracker {
     private static final class RegistrationAge {
         final UUID group;
         long nanos;
-        long savedSeconds;
+        long persistedSeconds;
         long lastAcceptedNanos;
         long acceptedEpochSecond;
 
@@ -95,7 +95,7 @@ public final class GroupNameTenureTracker {
         }
         RegistrationAge held = new RegistrationAge(
                 UUID.fromString(words[1]), TimeUnit.SECONDS.toNanos(Long.parseLong(words[2])), nanoClock.getAsLong());
-        held.savedSeconds = held.seconds();
+        held.persistedSeconds = held.seconds();
         held.acceptedEpochSecond = Long.parseLong(words[3]);
         agesByNameServer.put(words[0], held);
     }
@@ -104,7 +104,7 @@ public final class GroupNameTenureTracker {
      * Returns for how many seconds the broker group has been registered with the name server, or 0 if it was not
      * registered there within the last day.
      */
-    long seconds(HostPort nameServer, UUID group) {
+    long registrationAgeSeconds(HostPort nameServer, UUID group) {
         RegistrationAge held = agesByNameServer.get(nameServer.toString());
         if (held == null || !held.group.equals(group)) {
             return 0;
@@ -114,9 +114,9 @@ public final class GroupNameTenureTracker {
     }
 
     /** Records that the name server has just accepted the broker group's registration. */
-    void onAccepted(HostPort nameServer, UUID group) {
+    void onRegistrationAccepted(HostPort nameServer, UUID group) {
         long nowNanos = nanoClock.getAsLong();
-        boolean continues = seconds(nameServer, group) > 0;
+        boolean continues = registrationAgeSeconds(nameServer, group) > 0;
         RegistrationAge held = agesByNameServer.get(nameServer.toString());
         if (held == null || !continues) {
             // Count the name as held for one second already, because 0 means that the broker group was never
@@ -128,7 +128,7 @@ public final class GroupNameTenureTracker {
         held.nanos += passedNanos < OUTAGE_GAP_NANOS ? passedNanos : 0;
         held.lastAcceptedNanos = nowNanos;
         held.acceptedEpochSecond = clock.instant().getEpochSecond();
-        if (held.seconds() >= Math.min(2 * held.savedSeconds, held.savedSeconds + SAVE_INTERVAL_SECONDS)) {
+        if (held.seconds() >= Math.min(2 * held.persistedSeconds, held.persistedSeconds + SAVE_INTERVAL_SECONDS)) {
             save();
         }
     }
@@ -140,8 +140,8 @@ public final class GroupNameTenureTracker {
     private void save() {
         List<String> lines = new ArrayList<>();
         agesByNameServer.forEach((address, held) -> {
-            held.savedSeconds = held.seconds();
-            lines.add(address + " " + held.group + " " + held.savedSeconds + " " + held.acceptedEpochSecond);
+            held.persistedSeconds = held.seconds();
+            lines.add(address + " " + held.group + " " + held.persistedSeconds + " " + held.acceptedEpochSecond);
         });
         Path next = file.resolveSibling("registrations.next");
         try {

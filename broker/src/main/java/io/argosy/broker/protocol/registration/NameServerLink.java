@@ -39,9 +39,9 @@ final class NameServerLink {
 
     private final HostPort address;
     private final PeerProver prover;
-    private final Executor thread;
+    private final Executor executor;
     private final Supplier<Optional<RegistrationUpdate>> fullState;
-    private final Runnable onAccepted;
+    private final Runnable onRegistrationAccepted;
 
     private Optional<ConnectionAttempt> attempt = Optional.empty();
     private String lastLoggedFailure = "";
@@ -50,20 +50,20 @@ final class NameServerLink {
     /**
      * Creates a link that is not connected yet.
      *
-     * @param thread the executor that owns this object and runs its network callbacks
-     * @param onAccepted called for each update that the name server accepts
+     * @param executor the executor that owns this object and runs its network callbacks
+     * @param onRegistrationAccepted called for each update that the name server accepts
      */
     NameServerLink(
             HostPort address,
             PeerProver prover,
-            Executor thread,
+            Executor executor,
             Supplier<Optional<RegistrationUpdate>> fullState,
-            Runnable onAccepted) {
+            Runnable onRegistrationAccepted) {
         this.address = address;
         this.prover = prover;
-        this.thread = thread;
+        this.executor = executor;
         this.fullState = fullState;
-        this.onAccepted = onAccepted;
+        this.onRegistrationAccepted = onRegistrationAccepted;
         this.state = new NameServerState(address, UNREACHABLE, "not contacted yet");
     }
 
@@ -131,7 +131,7 @@ final class NameServerLink {
         ConnectionAttempt begun = new ConnectionAttempt(channel);
         attempt = Optional.of(begun);
         var unused = prover.authenticate(channel)
-                .whenComplete((proved, failure) -> thread.execute(() -> {
+                .whenComplete((proved, failure) -> executor.execute(() -> {
                     if (failure == null) {
                         begun.open();
                     } else {
@@ -161,7 +161,7 @@ final class NameServerLink {
         }
 
         void open() {
-            if (current()) {
+            if (isCurrentAttempt()) {
                 stream = Optional.of(RegistrationGrpc.newStub(channel).register(this));
                 sendFullState();
             }
@@ -219,7 +219,7 @@ final class NameServerLink {
                 sendFullState();
             } else {
                 acknowledgedVersion = version;
-                onAccepted.run();
+                onRegistrationAccepted.run();
                 state = new NameServerState(address, RegistrationStatus.REGISTERED, "", ack.getEncryption());
                 if (!lastLoggedFailure.equals("registered")) {
                     lastLoggedFailure = "registered";
@@ -229,7 +229,7 @@ final class NameServerLink {
         }
 
         void onStreamError(Throwable failure) {
-            if (current()) {
+            if (isCurrentAttempt()) {
                 Status status = Status.fromThrowable(failure);
                 reportFailure(
                         UNREACHABLE,
@@ -245,12 +245,12 @@ final class NameServerLink {
 
         @Override
         public void onNext(RegistrationAck ack) {
-            thread.execute(() -> onAck(ack));
+            executor.execute(() -> onAck(ack));
         }
 
         @Override
         public void onError(Throwable failure) {
-            thread.execute(() -> onStreamError(failure));
+            executor.execute(() -> onStreamError(failure));
         }
 
         @Override
@@ -260,7 +260,7 @@ final class NameServerLink {
                     .asRuntimeException());
         }
 
-        private boolean current() {
+        private boolean isCurrentAttempt() {
             return attempt.isPresent() && attempt.get() == this;
         }
 

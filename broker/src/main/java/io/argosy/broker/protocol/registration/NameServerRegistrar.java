@@ -31,13 +31,13 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NameServerRegistrar.class);
 
     private static final int QUEUED_CHANGES_MAX = 4096;
-    private static final long CHECK_MILLIS = 1000;
+    private static final long CHECK_INTERVAL_MILLIS = 1000;
 
     /**
      * How often {@link #whenRegistered} checks whether the name servers know a topic, and how long it waits between
      * checks. Together they give a timeout of two seconds.
      */
-    private static final int REGISTRATION_CHECKS = 400;
+    private static final int REGISTRATION_CHECKS_MAX = 400;
 
     private static final long REGISTRATION_CHECK_MILLIS = 5;
 
@@ -49,7 +49,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     private final Supplier<List<ReplicaAddress>> replicas;
     private final GroupNameTenureTracker tenure;
     private List<ReplicaAddress> sentReplicas = List.of();
-    private List<GroupRetries> sentRetries = List.of();
+    private List<GroupRetries> sentRetryPolicies = List.of();
     private boolean registering;
     private volatile boolean everAccepted;
     private final ScheduledThreadPoolExecutor thread;
@@ -101,7 +101,8 @@ public final class NameServerRegistrar implements AutoCloseable {
         topics.onChange(this::onTopicChanged);
         var unused = thread.scheduleWithFixedDelay(
                 this::heartbeat, 0, config.heartbeatInterval().toNanos(), TimeUnit.NANOSECONDS);
-        var unusedToo = thread.scheduleWithFixedDelay(this::poll, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        var unusedToo = thread.scheduleWithFixedDelay(
+                this::poll, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -115,7 +116,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     private boolean hasChanged() {
-        return !replicas.get().equals(sentReplicas) || !retries.get().equals(sentRetries);
+        return !replicas.get().equals(sentReplicas) || !retries.get().equals(sentRetryPolicies);
     }
 
     /** Notifies the name servers immediately that this replica's role or term has changed. Callable from any thread. */
@@ -145,13 +146,13 @@ public final class NameServerRegistrar implements AutoCloseable {
                         .filter(known -> known.queueCount() >= queueCount)
                         .isPresent()
                 && isAcknowledged(topics.version());
-        thread.execute(() -> checkRegistration(registered, task, REGISTRATION_CHECKS));
+        thread.execute(() -> checkRegistration(registered, task, REGISTRATION_CHECKS_MAX));
     }
 
     /** Like {@link #whenRegistered}, for all topic changes that this replica has applied so far. */
     public void whenTopicsRegistered(Runnable task) {
         long version = topics.version();
-        thread.execute(() -> checkRegistration(() -> isAcknowledged(version), task, REGISTRATION_CHECKS));
+        thread.execute(() -> checkRegistration(() -> isAcknowledged(version), task, REGISTRATION_CHECKS_MAX));
     }
 
     private boolean isAcknowledged(long topicsVersion) {
@@ -209,7 +210,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     /**
      * Returns why this replica's registration is rejected, if at least one name server rejects it and none accepts it.
      */
-    public Optional<String> rejection() {
+    public Optional<String> rejectionReason() {
         List<NameServerState> all = nameServers();
         return all.stream().anyMatch(server -> server.status() == NameServerState.RegistrationStatus.REGISTERED)
                 ? Optional.empty()
@@ -223,13 +224,13 @@ public final class NameServerRegistrar implements AutoCloseable {
      * Returns why the name servers reject this replica at startup. Always returns empty once any name server has
      * accepted it, so that a later rejection does not stop a serving replica.
      */
-    public Optional<String> rejectionAtStart() {
-        return everAccepted ? Optional.empty() : rejection();
+    public Optional<String> startupRejectionReason() {
+        return everAccepted ? Optional.empty() : rejectionReason();
     }
 
     private void onAccepted(HostPort nameServer) {
         everAccepted = true;
-        raftState.get().ifPresent(now -> tenure.onAccepted(nameServer, now.groupUuid()));
+        raftState.get().ifPresent(now -> tenure.onRegistrationAccepted(nameServer, now.groupUuid()));
         // Send the topic changes that were held back while the update was in flight.
         sendChanges();
     }
@@ -247,7 +248,9 @@ public final class NameServerRegistrar implements AutoCloseable {
     private void sendChanges() {
         sendScheduled.set(false);
         drainChanges();
-        raftState.get().ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.fence(config.selfId()))));
+        raftState
+                .get()
+                .ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.toGroupFence(config.selfId()))));
     }
 
     /** Sends a heartbeat and catches all exceptions, which would otherwise cancel the periodic task. */
@@ -266,10 +269,10 @@ public final class NameServerRegistrar implements AutoCloseable {
         if (now.isPresent()) {
             if (hasChanged()) {
                 sentReplicas = replicas.get();
-                sentRetries = retries.get();
+                sentRetryPolicies = retries.get();
                 links.forEach(NameServerLink::requestFullUpdate);
             }
-            links.forEach(link -> link.heartbeat(history, now.get().fence(config.selfId())));
+            links.forEach(link -> link.heartbeat(history, now.get().toGroupFence(config.selfId())));
         } else {
             // This replica was removed from its Raft group or has not joined one yet, so clients must not be routed
             // here.
@@ -300,15 +303,15 @@ public final class NameServerRegistrar implements AutoCloseable {
                         .setFull(FullState.newBuilder()
                                 .setReplicaId(config.selfId())
                                 .setIncarnation(config.incarnation())
-                                .setHeldSeconds(tenure.seconds(nameServer, now.groupUuid()))
-                                .setFence(now.fence(config.selfId()))
+                                .setHeldSeconds(tenure.registrationAgeSeconds(nameServer, now.groupUuid()))
+                                .setFence(now.toGroupFence(config.selfId()))
                                 .addAllReplicas(replicas.get())
                                 .setTopicsVersion(version)
                                 .addAllTopics(topics.all().stream()
-                                        .map(TopicChangeHistory::route)
+                                        .map(TopicChangeHistory::toTopicRoute)
                                         .toList())
-                                .setLeaving(topics.stage() == BrokerGroupStage.LEAVING)
-                                .setGone(topics.stage() == BrokerGroupStage.GONE)
+                                .setLeaving(topics.brokerGroupStage() == BrokerGroupStage.LEAVING)
+                                .setGone(topics.brokerGroupStage() == BrokerGroupStage.GONE)
                                 .setReplacedGroupUuid(now.replacedGroupUuid())
                                 .setNamespaces(namespaces.get())
                                 .addAllRetries(retries.get())

@@ -22,7 +22,7 @@ public record NameServerState(HostPort address, RegistrationStatus status, Strin
      */
     public static boolean isSecretMismatch(String detail) {
         return detail.startsWith("UNAUTHENTICATED")
-                && PeerCertificateError.problem(detail).isEmpty();
+                && PeerCertificateError.describeCertificateProblem(detail).isEmpty();
     }
 
     /**

@@ -9,7 +9,7 @@ import java.util.UUID;
  * This replica's Raft state, as it is reported to the name servers.
  *
  * @param recoveryEpoch the number of forced recoveries of the broker group
- * @param leading whether this replica is the leader; only a leader claims the term at the name servers
+ * @param isLeader whether this replica is the leader; only a leader claims the term at the name servers
  * @param replacedGroupUuid the broker group whose backup this one has taken over; otherwise empty
  */
 public record ReportedRaftState(
@@ -17,20 +17,20 @@ public record ReportedRaftState(
         UUID groupUuid,
         long recoveryEpoch,
         long term,
-        boolean leading,
+        boolean isLeader,
         ByteString replacedGroupUuid) {
 
     public ReportedRaftState(String groupName, UUID groupUuid, long recoveryEpoch, long term, boolean leading) {
         this(groupName, groupUuid, recoveryEpoch, term, leading, ByteString.EMPTY);
     }
 
-    GroupFence fence(int self) {
+    GroupFence toGroupFence(int self) {
         return GroupFence.newBuilder()
                 .setGroupName(groupName)
-                .setGroupUuid(DescribeClusterService.bytes(groupUuid))
+                .setGroupUuid(DescribeClusterService.uuidToBytes(groupUuid))
                 .setRecoveryEpoch(recoveryEpoch)
                 .setTerm(term)
-                .setLeaderId(leading ? self : 0)
+                .setLeaderId(isLeader ? self : 0)
                 .build();
     }
 }

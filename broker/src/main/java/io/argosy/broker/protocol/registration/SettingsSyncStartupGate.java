@@ -56,13 +56,13 @@ public final class SettingsSyncStartupGate {
     /** Returns whether this broker group accepts clients. Once true, the result stays true. */
     public boolean isOpen() {
         // A broker group that has topics is not new, so it need not wait for settings.
-        if (!open && (topics.version() > 0 || (knowsUsers() && groupSettingsSynced.getAsBoolean()))) {
+        if (!open && (topics.version() > 0 || (areUserAccountsKnown() && groupSettingsSynced.getAsBoolean()))) {
             open = true;
         }
         return open;
     }
 
-    private boolean knowsUsers() {
+    private boolean areUserAccountsKnown() {
         // The cluster's user accounts are known if this broker group has the cluster settings, or if no other broker
         // group has any. The list of other broker groups may be empty. That happens if all of them start together, or
         // if the name servers have dropped them as permanently gone.
@@ -86,7 +86,7 @@ public final class SettingsSyncStartupGate {
      */
     void poll() {
         if (!isOpen() && ++pollCount == POLLS_MAX) {
-            log.warn("{}", reason());
+            log.warn("{}", clientRejectionReason());
         }
     }
 
@@ -94,11 +94,11 @@ public final class SettingsSyncStartupGate {
      * Returns why this new broker group still rejects clients, and how to fix that. Returns empty if it accepts
      * clients, and during its first 30 seconds.
      */
-    public Optional<String> problem() {
-        return isOpen() || pollCount < POLLS_MAX ? Optional.empty() : Optional.of(reason());
+    public Optional<String> stillClosedWarning() {
+        return isOpen() || pollCount < POLLS_MAX ? Optional.empty() : Optional.of(clientRejectionReason());
     }
 
-    private String reason() {
+    private String clientRejectionReason() {
         return remoteSettingsFound
                 ? "this new broker group rejects clients because it could not copy the users and permissions"
                         + " of the cluster; run 'argosy raft features' to check that its feature level supports them"

@@ -34,7 +34,7 @@ public final class TopicAndGroupSettingsSync {
 
     private final SettingsSynchronizer synchronizer;
     private final BooleanSupplier enabled;
-    private final BooleanSupplier reservesEnabled;
+    private final BooleanSupplier topicReservesEnabled;
     private final CommandProposer proposer;
     private final BrokerGroupConnections connections;
     private final InstantSource clock;
@@ -42,7 +42,7 @@ public final class TopicAndGroupSettingsSync {
     /** The polled replicas, by admin address. */
     private final Map<String, SourceReplica> sources = new HashMap<>();
 
-    private int roundRobin;
+    private int roundRobinIndex;
     private volatile boolean initialSyncDone;
 
     /**
@@ -50,18 +50,18 @@ public final class TopicAndGroupSettingsSync {
      *
      * @param enabled whether this replica may propose copied settings: it is the leader, and the feature level allows
      *     them
-     * @param reservesEnabled whether the feature level allows topics to have reserves
+     * @param topicReservesEnabled whether the feature level allows topics to have reserves
      */
     public TopicAndGroupSettingsSync(
             SettingsSynchronizer synchronizer,
             BooleanSupplier enabled,
-            BooleanSupplier reservesEnabled,
+            BooleanSupplier topicReservesEnabled,
             CommandProposer proposer,
             BrokerGroupConnections connections,
             InstantSource clock) {
         this.synchronizer = synchronizer;
         this.enabled = enabled;
-        this.reservesEnabled = reservesEnabled;
+        this.topicReservesEnabled = topicReservesEnabled;
         this.proposer = proposer;
         this.connections = connections;
         this.clock = clock;
@@ -72,10 +72,10 @@ public final class TopicAndGroupSettingsSync {
      * no other broker group provides them. Callable from any thread.
      */
     public boolean isSynced() {
-        return initialSyncDone || addresses().isEmpty();
+        return initialSyncDone || sourceAddresses().isEmpty();
     }
 
-    private List<String> addresses() {
+    private List<String> sourceAddresses() {
         return connections.targets().stream()
                 .map(BrokerGroupConnections.Target::address)
                 .toList();
@@ -87,15 +87,15 @@ public final class TopicAndGroupSettingsSync {
      */
     public void poll() {
         boolean isNew = !initialSyncDone && synchronizer.topics().version() == 0;
-        List<String> addresses = enabled.getAsBoolean() || isNew ? addresses() : List.of();
+        List<String> addresses = enabled.getAsBoolean() || isNew ? sourceAddresses() : List.of();
         sources.keySet().retainAll(addresses);
         if (addresses.isEmpty()) {
             return;
         }
-        if (++roundRobin == POLLS_MAX) {
+        if (++roundRobinIndex == POLLS_MAX) {
             initialSyncDone = true;
         }
-        sources.computeIfAbsent(addresses.get(Math.floorMod(roundRobin, addresses.size())), SourceReplica::new)
+        sources.computeIfAbsent(addresses.get(Math.floorMod(roundRobinIndex, addresses.size())), SourceReplica::new)
                 .requestSettings();
     }
 
@@ -131,11 +131,11 @@ public final class TopicAndGroupSettingsSync {
             ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
                     .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
                     .setAfter(before.pageToken)
-                    .setWithReserves(reservesEnabled.getAsBoolean())
+                    .setWithReserves(topicReservesEnabled.getAsBoolean())
                     .build();
             var unused = connections
                     .send(address, AdminGrpc.getListChangedSettingsMethod(), request)
-                    .thenCompose(page -> proposeNewer(page).thenAccept(all -> {
+                    .thenCompose(page -> proposeNewerSettings(page).thenAccept(all -> {
                         if (all) {
                             progress = first
                                     ? new SyncProgress(page.getRevision(), topicsVersion, page.getNext())
@@ -147,7 +147,7 @@ public final class TopicAndGroupSettingsSync {
                     }))
                     .whenComplete((done, failure) -> {
                         if (failure != null) {
-                            failed(String.valueOf(failure.getMessage()));
+                            onSyncFailed(String.valueOf(failure.getMessage()));
                         }
                         requestInFlight.set(false);
                     });
@@ -157,7 +157,7 @@ public final class TopicAndGroupSettingsSync {
          * Proposes the settings in another broker group's response that are newer than the local ones. Completes with
          * true once this replica has applied all of them.
          */
-        private CompletableFuture<Boolean> proposeNewer(ListChangedSettingsResponse page) {
+        private CompletableFuture<Boolean> proposeNewerSettings(ListChangedSettingsResponse page) {
             List<Command> news = new ArrayList<>();
             for (ByteString copy : page.getCopiesList()) {
                 synchronizer
@@ -184,7 +184,7 @@ public final class TopicAndGroupSettingsSync {
         }
 
         /** Logs a failure only if it differs from the previous one. */
-        private void failed(String reason) {
+        private void onSyncFailed(String reason) {
             initialSyncDone = true;
             if (!reason.equals(lastIssue)) {
                 lastIssue = reason;

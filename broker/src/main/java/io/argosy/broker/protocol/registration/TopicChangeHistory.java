@@ -58,7 +58,7 @@ final class TopicChangeHistory {
         Map<String, Change> lastByName = new LinkedHashMap<>();
         for (Change change : changes) {
             if (change.version() > version) {
-                lastByName.put(name(change), change);
+                lastByName.put(topicNameOf(change), change);
             }
         }
         Delta.Builder delta = Delta.newBuilder()
@@ -67,9 +67,9 @@ final class TopicChangeHistory {
                 .setTopicsVersion(Math.max(version, changes.getLast().version()));
         lastByName.forEach((name, change) -> {
             if (change instanceof Change.Created created) {
-                delta.addChangedTopics(route(created.topic()));
+                delta.addChangedTopics(toTopicRoute(created.topic()));
             } else if (change instanceof Change.Altered altered) {
-                delta.addChangedTopics(route(altered.topic()));
+                delta.addChangedTopics(toTopicRoute(altered.topic()));
             } else {
                 delta.addDeletedTopics(name);
             }
@@ -77,7 +77,7 @@ final class TopicChangeHistory {
         return Optional.of(delta.build());
     }
 
-    static TopicRoute route(TopicView topic) {
+    static TopicRoute toTopicRoute(TopicView topic) {
         return TopicRoute.newBuilder()
                 .setName(topic.name())
                 .setTopicId(topic.topicId())
@@ -89,7 +89,7 @@ final class TopicChangeHistory {
                 .build();
     }
 
-    private static String name(TopicCatalog.Change change) {
+    private static String topicNameOf(TopicCatalog.Change change) {
         if (change instanceof Change.Created created) {
             return created.topic().name();
         }

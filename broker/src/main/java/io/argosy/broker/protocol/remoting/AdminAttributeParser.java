@@ -14,10 +14,11 @@ import java.util.Map;
 final class AdminAttributeParser {
 
     /** The attributes that cannot be changed, each with the value that describes Argosy's behavior. */
-    private static final Map<String, String> FIXED_OF_TOPICS = Map.of(
+    private static final Map<String, String> FIXED_TOPIC_ATTRIBUTES = Map.of(
             "cleanup.policy", "DELETE", "queue.type", "SimpleCQ", "reserve.time", "-1", "lite.topic.expiration", "-1");
 
-    private static final Map<String, String> FIXED_OF_GROUPS = Map.of("priority.factor", "0", "lite.bind.topic", "");
+    private static final Map<String, String> FIXED_GROUP_ATTRIBUTES =
+            Map.of("priority.factor", "0", "lite.bind.topic", "");
 
     private AdminAttributeParser() {}
 
@@ -33,7 +34,7 @@ final class AdminAttributeParser {
         }
 
         RejectedException rejection(String reason) {
-            return RemotingResponseCode.illegal("cannot apply the attribute " + text + ": " + reason);
+            return RemotingResponseCode.invalidRequestError("cannot apply the attribute " + text + ": " + reason);
         }
     }
 
@@ -48,9 +49,9 @@ final class AdminAttributeParser {
         for (String text : attributes.split(",", -1)) {
             Attribute attribute = Attribute.parse(text.strip());
             if (attribute.name.equals(AdminQueryHandler.TYPE_ATTRIBUTE)) {
-                type = type(attribute);
+                type = parseTopicType(attribute);
             } else if (!text.isBlank()) {
-                requireFixedValue(attribute, FIXED_OF_TOPICS);
+                requireFixedValue(attribute, FIXED_TOPIC_ATTRIBUTES);
             }
         }
         return type;
@@ -62,10 +63,11 @@ final class AdminAttributeParser {
      * @throws RejectedException if any attribute is unsupported
      */
     static void checkGroup(Map<String, String> attributes) {
-        attributes.forEach((key, value) -> requireFixedValue(Attribute.parse(key + '=' + value), FIXED_OF_GROUPS));
+        attributes.forEach(
+                (key, value) -> requireFixedValue(Attribute.parse(key + '=' + value), FIXED_GROUP_ATTRIBUTES));
     }
 
-    private static TopicType type(Attribute attribute) {
+    private static TopicType parseTopicType(Attribute attribute) {
         return switch (attribute.isRemoval() ? "NORMAL" : attribute.value) {
             case "FIFO" -> TopicType.TOPIC_TYPE_FIFO;
             // A normal topic also accepts delayed and transactional messages.
@@ -79,11 +81,11 @@ final class AdminAttributeParser {
     private static void requireFixedValue(Attribute attribute, Map<String, String> fixed) {
         String value = fixed.get(attribute.name);
         if (value == null || !(attribute.isRemoval() || value.equals(attribute.value))) {
-            throw attribute.rejection(reason(attribute.name));
+            throw attribute.rejection(unsupportedAttributeReason(attribute.name));
         }
     }
 
-    private static String reason(String name) {
+    private static String unsupportedAttributeReason(String name) {
         return switch (name) {
             case "cleanup.policy" ->
                 "compacted topics are not supported; use DELETE, and keep the latest value of each key in a database";

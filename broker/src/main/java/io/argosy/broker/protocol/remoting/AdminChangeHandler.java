@@ -4,8 +4,8 @@ import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_ALREADY_EXISTS;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_NOT_FOUND;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
 import static io.argosy.server.remoting.RemotingResponseCode.ERROR;
-import static io.argosy.server.remoting.RemotingResponseCode.ILLEGAL;
-import static io.argosy.server.remoting.RemotingResponseCode.illegal;
+import static io.argosy.server.remoting.RemotingResponseCode.INVALID_REQUEST;
+import static io.argosy.server.remoting.RemotingResponseCode.invalidRequestError;
 
 import com.google.protobuf.Message;
 import io.argosy.proto.v1.AdminCode;
@@ -53,11 +53,11 @@ record AdminChangeHandler(
     // ---- topics ----
 
     /** Creates the topic, or alters it if it exists. */
-    void topic(RemotingRequest request) {
-        String name = request.text("topic");
+    void createOrAlterTopic(RemotingRequest request) {
+        String name = request.stringField("topic");
         int queues = queueCount(request);
-        TopicPermission permission = permission((int) request.numberOr("perm", 6));
-        TopicType type = AdminAttributeParser.topicType(request.textOr("attributes", ""));
+        TopicPermission permission = permission((int) request.longFieldOr("perm", 6));
+        TopicType type = AdminAttributeParser.topicType(request.stringFieldOr("attributes", ""));
         var create = CreateTopicRequest.newBuilder()
                 .setName(name)
                 .setQueueCount(queues)
@@ -77,12 +77,13 @@ record AdminChangeHandler(
     }
 
     private static int queueCount(RemotingRequest request) {
-        long read = request.numberOr("readQueueNums", 0);
-        long write = request.numberOr("writeQueueNums", 0);
+        long read = request.longFieldOr("readQueueNums", 0);
+        long write = request.longFieldOr("writeQueueNums", 0);
         if (read != write) {
-            throw illegal("the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
-                    + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
-                    + " producers to a new topic; to stop all writes, use -p 4");
+            throw invalidRequestError(
+                    "the read queue count (" + read + ") and the write queue count (" + write + ") must be equal:"
+                            + " pass the same number to -r and -w. Queues cannot be removed. To use fewer, move"
+                            + " producers to a new topic; to stop all writes, use -p 4");
         }
         return (int) read;
     }
@@ -97,7 +98,7 @@ record AdminChangeHandler(
     }
 
     void deleteTopic(RemotingRequest request) {
-        String name = request.text("topic");
+        String name = request.stringField("topic");
         // Deleting a topic that does not exist counts as success in two cases. (1) The topic is a consumer group's
         // retry or dead-letter topic, which admin tools delete even if it never existed. (2) The caller is a Go client,
         // which would report "not found" as a timeout.
@@ -115,12 +116,13 @@ record AdminChangeHandler(
      * Creates or configures a consumer group. RocketMQ's admin tools always send all settings, not only the changed
      * ones.
      */
-    void group(RemotingRequest request) {
+    void createOrConfigureGroup(RemotingRequest request) {
         RemotingJson settings = request.body();
-        AdminAttributeParser.checkGroup(settings.object("attributes").toStringMap());
-        int retries = (int) settings.number("retryMaxTimes");
-        if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
-            throw illegal("retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
+        AdminAttributeParser.checkGroup(settings.getObject("attributes").toStringMap());
+        int retries = (int) settings.getLong("retryMaxTimes");
+        if (settings.text("retryQueueNums").isPresent() && settings.getLong("retryQueueNums") < 1) {
+            throw invalidRequestError(
+                    "retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
         }
         boolean isPaused = !settings.getBoolean("consumeEnable");
         ConfigureGroupRequest.Builder group = ConfigureGroupRequest.newBuilder()
@@ -128,7 +130,7 @@ record AdminChangeHandler(
                 .setAttempts(retries == DEFAULT_RETRIES ? 0 : retries + 1)
                 .setPauseMillis(isPaused ? INDEFINITE_PAUSE_MILLIS : 0)
                 .setPauseReason(isPaused ? "mqadmin updateSubGroup" : "");
-        RetryPolicyParser.delays(settings.object("groupRetryPolicy")).ifPresent(group::setDelays);
+        RetryPolicyParser.delays(settings.getObject("groupRetryPolicy")).ifPresent(group::setDelays);
         var method = AdminGrpc.getConfigureGroupMethod();
         submitChange(request, method, group.setCreate(true).build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
             if (created.getStatus().getCode() == ADMIN_CODE_OK) {
@@ -149,7 +151,7 @@ record AdminChangeHandler(
      * request several times: once for each broker name that this broker advertises.
      */
     void deleteGroup(RemotingRequest request) {
-        var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
+        var delete = DeleteGroupRequest.newBuilder().setName(request.stringField("groupName"));
         submitChange(
                 request,
                 AdminGrpc.getDeleteGroupMethod(),
@@ -164,17 +166,17 @@ record AdminChangeHandler(
      * send the request to a single replica. That replica handles it even if it is a follower.
      */
     void seek(RemotingRequest request) {
-        boolean oneQueue = request.numberOr("queueId", -1) >= 0;
+        boolean oneQueue = request.longFieldOr("queueId", -1) >= 0;
         SeekGroupRequest.Builder seek = SeekGroupRequest.newBuilder()
-                .setGroup(request.text("group"))
-                .setTopic(request.text("topic"))
+                .setGroup(request.stringField("group"))
+                .setTopic(request.stringField("topic"))
                 .setDryRun(!oneQueue && !isLeader.getAsBoolean());
-        long millis = request.number("timestamp");
+        long millis = request.longField("timestamp");
         if (oneQueue) {
-            seek.setQueueId((int) request.number("queueId"));
+            seek.setQueueId((int) request.longField("queueId"));
         }
-        if (request.numberOr("offset", -1) >= 0) {
-            seek.setOffset(request.number("offset"));
+        if (request.longFieldOr("offset", -1) >= 0) {
+            seek.setOffset(request.longField("offset"));
         } else if (millis < 0) {
             seek.setEarliest(false);
         } else {
@@ -183,8 +185,8 @@ record AdminChangeHandler(
         // Unless the request sets isForce, a reset to a time may only move offsets backward. A reset to an explicit
         // offset may move in either direction, for two reasons. Admin tools never set isForce for it. They also commit
         // the new offset before they send the reset, so the reset would never look like a move backward.
-        if (!seek.hasOffset() && request.textOr("isForce", "true").equals("false")) {
-            seekBack(request, seek);
+        if (!seek.hasOffset() && request.stringFieldOr("isForce", "true").equals("false")) {
+            seekBackwardOnly(request, seek);
         } else {
             seek(request, seek, sought -> sendOffsets(request, sought));
         }
@@ -194,7 +196,7 @@ record AdminChangeHandler(
      * Moves the consumer group's offsets backward only: queues in which the requested offset is not below the current
      * one are left unchanged.
      */
-    private void seekBack(RemotingRequest request, SeekGroupRequest.Builder seek) {
+    private void seekBackwardOnly(RemotingRequest request, SeekGroupRequest.Builder seek) {
         seek(request, seek.clone().setDryRun(true), would -> {
             List<SoughtQueue> back = would.stream()
                     .filter(queue -> queue.getToOffset() < queue.getFromOffset())
@@ -202,18 +204,18 @@ record AdminChangeHandler(
             if (back.size() == would.size()) {
                 seek(request, seek, sought -> sendOffsets(request, sought));
             } else {
-                seekOneByOne(request, seek, back, 0);
+                seekQueueByQueue(request, seek, back, 0);
             }
         });
     }
 
-    private void seekOneByOne(
+    private void seekQueueByQueue(
             RemotingRequest request, SeekGroupRequest.Builder seek, List<SoughtQueue> queues, int next) {
         if (next == queues.size()) {
             sendOffsets(request, queues);
         } else {
             seek.setQueueId(queues.get(next).getQueueId());
-            seek(request, seek, sought -> seekOneByOne(request, seek, queues, next + 1));
+            seek(request, seek, sought -> seekQueueByQueue(request, seek, queues, next + 1));
         }
     }
 
@@ -223,10 +225,10 @@ record AdminChangeHandler(
     }
 
     private void sendOffsets(RemotingRequest request, List<SoughtQueue> queues) {
-        String topic = request.text("topic");
+        String topic = request.stringField("topic");
         Map<Integer, Long> offsets = new TreeMap<>();
         queues.forEach(queue -> offsets.put(queue.getQueueId(), queue.getToOffset()));
-        request.respondOk(adminQueries.offsetTable(topic, offsets));
+        request.respondOk(adminQueries.offsetTableJson(topic, offsets));
     }
 
     // ---- helper for topic and consumer group changes ----
@@ -247,7 +249,8 @@ record AdminChangeHandler(
             if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {
                 request.runLater(() -> done.accept(response));
             } else {
-                request.respond(how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER ? ERROR : ILLEGAL, how.getMessage());
+                request.respond(
+                        how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER ? ERROR : INVALID_REQUEST, how.getMessage());
             }
         });
     }

@@ -32,17 +32,19 @@ import java.util.stream.Collectors;
 record AdminClientInfoHandler(
         RemotingClientRegistry clients,
         AdminQueryHandler adminQueries,
-        MessageSearchHandler searches,
-        RemotingAccessControl keys,
+        MessageSearchHandler searchHandler,
+        RemotingAccessControl accessControl,
         RemotingRequestAuditor audit) {
 
     // ---- requests that list connected clients ----
 
-    void consumers(RemotingRequest request) {
-        String group = request.text("consumerGroup");
+    void listConsumers(RemotingRequest request) {
+        String group = request.stringField("consumerGroup");
         listClients(request, group, any -> true, living -> {
             if (living.isEmpty()) {
-                request.respond(RemotingResponseCode.NOT_ONLINE, "no consumer of the group " + group + " is connected");
+                request.respond(
+                        RemotingResponseCode.CONSUMER_NOT_ONLINE,
+                        "no consumer of the group " + group + " is connected");
                 return;
             }
             Set<String> topics = new TreeSet<>();
@@ -51,7 +53,7 @@ record AdminClientInfoHandler(
                 String subscriptions =
                         RemotingJson.join(topics, topic -> subscriptionJson(topic, described.getFiltersList()));
                 request.respondOk(
-                        "{" + connectionsJson(living) + ',' + ConsumerModeCodec.json(described.getRemotingMode())
+                        "{" + connectionsJson(living) + ',' + ConsumerModeCodec.toJson(described.getRemotingMode())
                                 + ",\"subscriptionTable\":{" + subscriptions + "}}");
             });
         });
@@ -73,13 +75,13 @@ record AdminClientInfoHandler(
                         .toList();
         return RemotingJson.quoted(topic) + ":{\"expressionType\":\"" + (filter.getSql() ? "SQL92" : "TAG")
                 + "\",\"subString\":" + RemotingJson.quoted(filter.getExpression()) + ",\"tagsSet\":"
-                + RemotingJson.array(tags)
+                + RemotingJson.formatStringArray(tags)
                 + ",\"topic\":" + RemotingJson.quoted(topic) + '}';
     }
 
     void listProducers(RemotingRequest request) {
-        String group = request.text("producerGroup");
-        String end = RemotingClientSessions.clientId("", RemotingClientSessions.producer(group));
+        String group = request.stringField("producerGroup");
+        String end = RemotingClientSessions.clientId("", RemotingClientSessions.producerSessionKey(group));
         listClients(request, "", client -> client.getClientId().endsWith(end), living -> {
             if (living.isEmpty()) {
                 request.respond(RemotingResponseCode.ERROR, "no producer of the group " + group + " is connected");
@@ -94,9 +96,9 @@ record AdminClientInfoHandler(
                 .map(client -> "{\"clientAddr\":" + RemotingJson.quoted(client.getAddress()) + ",\"clientId\":"
                         + RemotingJson.quoted(client.getClientId()) + ",\"language\":"
                         + RemotingJson.quoted(
-                                ClientLanguageCodes.name(ClientLanguageCodes.number(client.getLanguage())))
+                                ClientLanguageCodes.nameOf(ClientLanguageCodes.codeOf(client.getLanguage())))
                         + ",\"version\":"
-                        + ClientLanguageCodes.ordinal(client.getVersion()) + '}')
+                        + ClientLanguageCodes.versionOrdinal(client.getVersion()) + '}')
                 .collect(Collectors.joining(",", "\"connectionSet\":[", "]"));
     }
 
@@ -136,13 +138,13 @@ record AdminClientInfoHandler(
      * Responds with the queues and settings of a consumer. A request for a thread dump also requires the permission to
      * manage the consumer group.
      */
-    void state(RemotingRequest request) {
+    void queryConsumerRunningInfo(RemotingRequest request) {
         boolean threads = request.booleanField("jstackEnable");
         if (threads) {
             checkManagePermission(request, "dump consumer threads");
         }
         findConsumer(request, member -> {
-            String id = request.text("clientId");
+            String id = request.stringField("clientId");
             var fields = Map.of("consumerGroup", member.group, "clientId", id, "jstackEnable", String.valueOf(threads));
             forward(request, member, fields, ByteString.EMPTY);
         });
@@ -151,33 +153,35 @@ record AdminClientInfoHandler(
     /** Delivers a stored message to a consumer's listener again, without changing the consumer group's offsets. */
     void consumeDirectly(RemotingRequest request) {
         checkManagePermission(request, "redeliver messages");
-        String id = request.text("msgId");
-        OffsetMessageIds.Location location = searches.locate(request, id)
-                .orElseThrow(() -> RemotingResponseCode.illegal("no message has the offset id " + id));
+        String id = request.stringField("msgId");
+        OffsetMessageIds.Location location = searchHandler
+                .locate(request, id)
+                .orElseThrow(() -> RemotingResponseCode.invalidRequestError("no message has the offset id " + id));
         String topic = location.topic();
         findConsumer(request, member -> {
             String user = member.sessions.user();
-            if (!keys.mayRead(user, request.fullName(topic))) {
+            if (!accessControl.mayRead(user, request.namespacedName(topic))) {
                 throw new RejectedException(
                         RemotingResponseCode.NO_PERMISSION,
                         "the consumer's user '" + user + "' lacks the permission to subscribe topic:"
-                                + request.textOr("topic", "(that of the message)"));
+                                + request.stringFieldOr("topic", "(that of the message)"));
             }
-            searches.findAt(request, topic, location.position(), found -> {
+            searchHandler.findAt(request, topic, location.position(), found -> {
                 if (found.isEmpty()) {
                     request.respond(RemotingResponseCode.NOT_FOUND, "no such message is stored");
                 } else {
-                    audit.recordRedelivery(request, request.fullName(topic), request.text("consumerGroup"));
+                    audit.recordRedelivery(
+                            request, request.namespacedName(topic), request.stringField("consumerGroup"));
                     var fields = Map.of("consumerGroup", member.group, "brokerName", adminQueries.brokerName());
-                    forward(request, member, fields, searches.encode(request, topic, found.get(0)));
+                    forward(request, member, fields, searchHandler.encode(request, topic, found.get(0)));
                 }
             });
         });
     }
 
     private void checkManagePermission(RemotingRequest request, String action) {
-        String group = request.text("consumerGroup");
-        if (!keys.mayManage(request.user, group)) {
+        String group = request.stringField("consumerGroup");
+        if (!accessControl.mayManage(request.user, group)) {
             String reason = "user '" + request.user + "' lacks the permission to manage group:" + group;
             throw audit.recordDenial(request, action, "group:" + group, reason);
         }
@@ -188,21 +192,21 @@ record AdminClientInfoHandler(
      * It may also give the longer ID that client listings show, which includes the consumer group.
      */
     private void findConsumer(RemotingRequest request, Consumer<Member> callback) {
-        String group = request.text("consumerGroup");
-        String id = request.text("clientId");
+        String group = request.stringField("consumerGroup");
+        String id = request.stringField("clientId");
         List<String> ids = List.of(id, RemotingClientSessions.clientId(id, group));
         if (group.isEmpty()) {
-            throw RemotingResponseCode.illegal("the field consumerGroup is empty");
+            throw RemotingResponseCode.invalidRequestError("the field consumerGroup is empty");
         }
         listClients(request, group, client -> ids.contains(client.getClientId()), living -> {
             String reason = "no remoting consumer " + id + " of the group " + group + " is connected here";
-            var members = living.stream().flatMap(client -> member(client).stream());
+            var members = living.stream().flatMap(client -> findGroupMember(client).stream());
             callback.accept(members.findFirst()
-                    .orElseThrow(() -> new RejectedException(RemotingResponseCode.NOT_ONLINE, reason)));
+                    .orElseThrow(() -> new RejectedException(RemotingResponseCode.CONSUMER_NOT_ONLINE, reason)));
         });
     }
 
-    private Optional<Member> member(ClientInfo client) {
+    private Optional<Member> findGroupMember(ClientInfo client) {
         return clients.sessionsByClient.values().stream()
                 .filter(sessions ->
                         client.getUser().isEmpty() || client.getUser().equals(sessions.user()))

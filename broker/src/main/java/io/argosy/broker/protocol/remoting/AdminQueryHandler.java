@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
  * Handles the queries of {@code mqadmin} and the dashboard about topics and consumer groups. It calls the admin
  * service, which checks the user's permissions.
  */
-record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, InstantSource clock) {
+record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLookup, InstantSource clock) {
 
     /** The name of the RocketMQ topic attribute that holds the topic's type, such as FIFO. */
     static final String TYPE_ATTRIBUTE = "message.type";
@@ -56,12 +56,12 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
      * Responds with all topic names. It adds a retry topic name for each consumer group, because RocketMQ's admin tools
      * discover consumer groups from these names.
      */
-    void topics(RemotingRequest request) {
-        listAll(request, false, (topics, groups) -> {
+    void listTopicNames(RemotingRequest request) {
+        listTopicsAndGroups(request, false, (topics, groups) -> {
             TreeSet<String> names = new TreeSet<>();
             topics.getTopicsList().forEach(topic -> names.add(topic.getName()));
             groups.getGroupsList().forEach(group -> names.add(ResourceNames.RETRY_PREFIX + group));
-            request.respondOk("{\"topicList\":" + RemotingJson.array(names) + "}");
+            request.respondOk("{\"topicList\":" + RemotingJson.formatStringArray(names) + "}");
         });
     }
 
@@ -69,20 +69,23 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         listTopics(request, false, topics -> {
             String table = RemotingJson.join(
                     topics.getTopicsList(),
-                    topicInfo -> RemotingJson.quoted(topicInfo.getName()) + ':' + settings(topicInfo));
+                    topicInfo -> RemotingJson.quoted(topicInfo.getName()) + ':' + topicSettingsJson(topicInfo));
             request.respondOk("{\"dataVersion\":" + DATA_VERSION_JSON + ",\"topicConfigTable\":{" + table + "}}");
         });
     }
 
     void queryTopicSettings(RemotingRequest request) {
-        describeTopic(request, request.text("topic"), response -> request.respondOk(settings(response.getTopic())));
+        describeTopic(
+                request,
+                request.stringField("topic"),
+                response -> request.respondOk(topicSettingsJson(response.getTopic())));
     }
 
     /**
      * Returns the settings of a topic as JSON. RocketMQ's dashboard sends all these settings back when a user changes
      * one.
      */
-    private static String settings(TopicInfo topic) {
+    private static String topicSettingsJson(TopicInfo topic) {
         int permission = switch (topic.getPermission()) {
             case TOPIC_PERMISSION_NONE -> 0;
             case TOPIC_PERMISSION_WRITE -> 2;
@@ -98,14 +101,14 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
 
     /** Responds with the minimum and maximum offset of each queue of a topic. */
     void queryTopicOffsets(RemotingRequest request) {
-        String topic = request.text("topic");
+        String topic = request.stringField("topic");
         describeTopic(request, topic, response -> {
             List<String> queues = new ArrayList<>();
             for (QueueInfo queue : response.getQueuesList()) {
                 long newest = response.hasNewestMessageAgeMillis()
                         ? clock.millis() - response.getNewestMessageAgeMillis()
                         : 0;
-                queues.add(queue(topic, queue.getQueueId()) + ":{\"lastUpdateTimestamp\":"
+                queues.add(messageQueueJson(topic, queue.getQueueId()) + ":{\"lastUpdateTimestamp\":"
                         + (queue.getMaxOffset() > queue.getMinOffset() ? newest : 0) + ",\"maxOffset\":"
                         + queue.getMaxOffset() + ",\"minOffset\":" + queue.getMinOffset() + '}');
             }
@@ -113,9 +116,10 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         });
     }
 
-    void groupsOfTopic(RemotingRequest request) {
-        describeTopic(request, request.text("topic"), response -> {
-            request.respondOk("{\"groupList\":" + RemotingJson.array(response.getConsumerGroupsList()) + "}");
+    void listGroupsOfTopic(RemotingRequest request) {
+        describeTopic(request, request.stringField("topic"), response -> {
+            request.respondOk(
+                    "{\"groupList\":" + RemotingJson.formatStringArray(response.getConsumerGroupsList()) + "}");
         });
     }
 
@@ -127,7 +131,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
                     groups.getPausedList().stream().map(PausedGroup::getName).collect(Collectors.toSet());
             Function<String, String> entry = name -> RemotingJson.quoted(name)
                     + ':'
-                    + groupSettingsJson(name, attempts.applyAsInt(name), paused.contains(name));
+                    + groupSettingsJson(name, maxAttemptsLookup.applyAsInt(name), paused.contains(name));
             String table = RemotingJson.join(groups.getGroupsList(), entry);
             request.respondOk("{\"dataVersion\":" + DATA_VERSION_JSON + ",\"subscriptionGroupTable\":{" + table + "}}");
         });
@@ -135,7 +139,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
 
     /** Responds with the settings of a consumer group, or with the defaults if it does not exist yet. */
     void queryGroupSettings(RemotingRequest request) {
-        String name = request.findField("group").orElseGet(() -> request.text("groupName"));
+        String name = request.findField("group").orElseGet(() -> request.stringField("groupName"));
         describeGroup(request, name, group -> {
             var settings = group.getSettings();
             int attemptsMax =
@@ -155,11 +159,11 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
                 + ",\"retryQueueNums\":1,\"whichBrokerWhenConsumeSlowly\":1}";
     }
 
-    void topicsOfGroup(RemotingRequest request) {
-        describeGroup(request, request.text("group"), group -> {
+    void listTopicsOfGroup(RemotingRequest request) {
+        describeGroup(request, request.stringField("group"), group -> {
             TreeSet<String> topics = new TreeSet<>();
             group.getQueuesList().forEach(queue -> topics.add(queue.getTopic()));
-            request.respondOk("{\"topicList\":" + RemotingJson.array(topics) + "}");
+            request.respondOk("{\"topicList\":" + RemotingJson.formatStringArray(topics) + "}");
         });
     }
 
@@ -188,7 +192,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     }
 
     /** Lists all topics and then all consumer groups. */
-    static void listAll(
+    static void listTopicsAndGroups(
             RemotingRequest request, boolean figures, BiConsumer<ListTopicsResponse, ListGroupsResponse> callback) {
         listTopics(request, figures, topics -> listGroups(request, figures, groups -> callback.accept(topics, groups)));
     }
@@ -238,20 +242,20 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     /** Calls a method of the admin service as the user of the request. */
     static <Q extends MessageLite, A> void callAdmin(
             RemotingRequest request, MethodDescriptor<Q, A> method, Q question, Consumer<A> callback) {
-        request.call(method, request.clientId("tools"), question, TIMEOUT, callback);
+        request.callGrpcMethod(method, request.clientId("tools"), question, TIMEOUT, callback);
     }
 
     // ---- JSON formatting ----
 
     /** Returns the offset of each queue as a JSON table, in the form that RocketMQ's clients and admin tools parse. */
-    String offsetTable(String topic, Map<Integer, Long> offsets) {
-        String table =
-                RemotingJson.join(offsets.entrySet(), place -> queue(topic, place.getKey()) + ':' + place.getValue());
+    String offsetTableJson(String topic, Map<Integer, Long> offsets) {
+        String table = RemotingJson.join(
+                offsets.entrySet(), place -> messageQueueJson(topic, place.getKey()) + ':' + place.getValue());
         return "{\"offsetTable\":{" + table + "}}";
     }
 
     /** Returns the offset of each queue as a list in strict JSON, the only form that RocketMQ's C++ client parses. */
-    String offsetList(String topic, Map<Integer, Long> offsets) {
+    String offsetListJson(String topic, Map<Integer, Long> offsets) {
         return offsets.entrySet().stream()
                 .map(offset ->
                         "{\"brokerName\":" + RemotingJson.quoted(brokerName()) + ",\"offset\":" + offset.getValue()
@@ -259,12 +263,12 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
                 .collect(Collectors.joining(",", "{\"offsetTable\":[", "]}"));
     }
 
-    String queue(String topic, int queueId) {
-        return queue(brokerName(), topic, queueId);
+    String messageQueueJson(String topic, int queueId) {
+        return messageQueueJson(brokerName(), topic, queueId);
     }
 
     /** Returns RocketMQ's {@code MessageQueue} as JSON. */
-    static String queue(String broker, String topic, long queueId) {
+    static String messageQueueJson(String broker, String topic, long queueId) {
         return "{\"brokerName\":" + RemotingJson.quoted(broker) + ",\"queueId\":" + queueId + ",\"topic\":"
                 + RemotingJson.quoted(topic) + '}';
     }

@@ -43,12 +43,12 @@ final class AdminStatisticsHandler {
         this.clock = clock;
     }
 
-    private MessageRateTracker.CounterHistory sample(String name, long count) {
+    private MessageRateTracker.CounterHistory recordSample(String name, long count) {
         // A follower reports 0, because admin tools add up the message counts of all replicas. Only the leader records
         // the samples from which rates are computed.
         return isLeader.getAsBoolean()
-                ? rates.sample(name, count, clock.millis())
-                : new MessageRateTracker().sample(name, 0, clock.millis());
+                ? rates.recordSample(name, count, clock.millis())
+                : new MessageRateTracker().recordSample(name, 0, clock.millis());
     }
 
     // ---- statistics of this replica ----
@@ -59,7 +59,7 @@ final class AdminStatisticsHandler {
                 request,
                 state -> request.respondOk(String.join(
                         "\n",
-                        "brokerClusterName=" + RemotingRouteHandler.CLUSTER,
+                        "brokerClusterName=" + RemotingRouteHandler.CLUSTER_NAME,
                         "brokerName=" + state.getGroupName(),
                         "brokerId=" + state.getReplicaId(),
                         "brokerRole=" + state.getRole(),
@@ -67,27 +67,28 @@ final class AdminStatisticsHandler {
                                 + "_FLUSH")));
     }
 
-    void replica(RemotingRequest request) {
+    void respondWithReplicaStats(RemotingRequest request) {
         describeReplica(request, state -> {
             if (!isLeader.getAsBoolean()) {
-                replica(request, state, 0, 0);
+                respondWithReplicaStats(request, state, 0, 0);
                 return;
             }
-            AdminQueryHandler.listAll(request, true, (topics, groups) -> {
+            AdminQueryHandler.listTopicsAndGroups(request, true, (topics, groups) -> {
                 long written = sum(topics.getFiguresList(), TopicFigures::getWritten);
-                replica(request, state, written, sum(groups.getFiguresList(), GroupFigures::getDone));
+                respondWithReplicaStats(request, state, written, sum(groups.getFiguresList(), GroupFigures::getDone));
             });
         });
     }
 
-    private void replica(RemotingRequest request, DescribeReplicaResponse state, long written, long done) {
+    private void respondWithReplicaStats(
+            RemotingRequest request, DescribeReplicaResponse state, long written, long done) {
         Map<String, String> table = new LinkedHashMap<>();
         table.put("brokerVersionDesc", "argosy-" + state.getVersion());
         table.put("role", state.getRole());
         // Track the message totals separately for each user, because they include only the topics and consumer groups
         // that the user may see.
-        putTrafficStats(table, sample("in " + request.user, written), "msgPutTotal", "putTps");
-        MessageRateTracker.CounterHistory consumed = sample("out " + request.user, done);
+        putTrafficStats(table, recordSample("in " + request.user, written), "msgPutTotal", "putTps");
+        MessageRateTracker.CounterHistory consumed = recordSample("out " + request.user, done);
         putTrafficStats(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
         // Report 0 for RocketMQ's thread pool queues and page cache lock. Argosy has neither, but tools require these
         // entries.
@@ -115,12 +116,12 @@ final class AdminStatisticsHandler {
             table.put(name, rate + ' ' + rate + ' ' + rate);
         }
         ZonedDateTime midnight = clock.instant().atZone(ZoneId.systemDefault()).truncatedTo(ChronoUnit.DAYS);
-        table.put(total + "YesterdayMorning", countAt(count, midnight.minusDays(1)));
-        table.put(total + "TodayMorning", countAt(count, midnight));
-        table.put(total + "TodayNow", Long.toString(count.now()));
+        table.put(total + "YesterdayMorning", formatCountAt(count, midnight.minusDays(1)));
+        table.put(total + "TodayMorning", formatCountAt(count, midnight));
+        table.put(total + "TodayNow", Long.toString(count.latestCount()));
     }
 
-    private static String countAt(MessageRateTracker.CounterHistory count, ZonedDateTime time) {
+    private static String formatCountAt(MessageRateTracker.CounterHistory count, ZonedDateTime time) {
         return Long.toString(count.valueAt(time.toInstant().toEpochMilli()));
     }
 
@@ -132,55 +133,62 @@ final class AdminStatisticsHandler {
     // ---- statistics of topics and consumer groups ----
 
     /** Responds with the rate at which a topic receives messages, or a consumer group processes them. */
-    void rate(RemotingRequest request) {
-        String key = request.text("statsKey");
+    void respondWithMessageRate(RemotingRequest request) {
+        String key = request.stringField("statsKey");
         int at = key.indexOf('@');
-        String kind = request.text("statsName");
+        String kind = request.stringField("statsName");
         if (kind.equals("TOPIC_PUT_NUMS")) {
             AdminQueryHandler.describeTopic(request, key, topic -> {
-                rate(request, sample("topic " + key, sum(topic.getQueuesList(), QueueInfo::getMaxOffset)));
+                respondWithMessageRate(
+                        request, recordSample("topic " + key, sum(topic.getQueuesList(), QueueInfo::getMaxOffset)));
             });
         } else if (kind.equals("GROUP_GET_NUMS") && at > 0) {
             String topic = key.substring(0, at);
             String group = key.substring(at + 1);
-            queues(request, group, topic, queues -> rate(request, consumedHistory(group, topic, queues)));
+            fetchQueueProgress(
+                    request,
+                    group,
+                    topic,
+                    queues -> respondWithMessageRate(request, consumedHistory(group, topic, queues)));
         } else {
             request.respond(
                     RemotingResponseCode.ERROR, "Argosy does not count " + kind + " for tools: see its metrics");
         }
     }
 
-    private void rate(RemotingRequest request, MessageRateTracker.CounterHistory count) {
+    private void respondWithMessageRate(RemotingRequest request, MessageRateTracker.CounterHistory count) {
         double perSecond = count.perSecond();
-        request.respondOk("{\"statsMinute\":" + item(Math.round(perSecond * 60), perSecond) + ",\"statsHour\":"
-                + item(count, Duration.ofHours(1)) + ",\"statsDay\":" + item(count, Duration.ofDays(1)) + '}');
+        request.respondOk("{\"statsMinute\":" + statsItemJson(Math.round(perSecond * 60), perSecond) + ",\"statsHour\":"
+                + statsItemJson(count, Duration.ofHours(1)) + ",\"statsDay\":"
+                + statsItemJson(count, Duration.ofDays(1)) + '}');
     }
 
-    private String item(MessageRateTracker.CounterHistory count, Duration span) {
-        long sum = count.now() - count.valueAt(clock.millis() - span.toMillis());
-        return item(sum, (double) sum / span.toSeconds());
+    private String statsItemJson(MessageRateTracker.CounterHistory count, Duration span) {
+        long sum = count.latestCount() - count.valueAt(clock.millis() - span.toMillis());
+        return statsItemJson(sum, (double) sum / span.toSeconds());
     }
 
-    private static String item(long sum, double perSecond) {
+    private static String statsItemJson(long sum, double perSecond) {
         return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + formatDecimal(perSecond) + '}';
     }
 
     /** Responds with the offsets of a consumer group in each queue. */
-    void progress(RemotingRequest request) {
-        String group = request.text("consumerGroup");
-        String topic = request.textOr("topic", "");
-        queues(request, group, topic, queues -> {
+    void queryConsumerProgress(RemotingRequest request) {
+        String group = request.stringField("consumerGroup");
+        String topic = request.stringFieldOr("topic", "");
+        fetchQueueProgress(request, group, topic, queues -> {
             String rate = formatDecimal(consumedHistory(group, topic, queues).perSecond());
             request.respondOk("{\"consumeTps\":" + rate + ",\"offsetTable\":{"
-                    + RemotingJson.join(queues, this::progress) + "}}");
+                    + RemotingJson.join(queues, this::queueProgressJson) + "}}");
         });
     }
 
-    private String progress(GroupQueueInfo queue) {
+    private String queueProgressJson(GroupQueueInfo queue) {
         // Admin tools compute the in-flight count as pullOffset minus consumerOffset, so pullOffset must include the
         // messages in flight.
         long pulled = Math.max(queue.getPulledOffset(), consumedCount(queue) + queue.getInFlight());
-        return adminQueries.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
+        return adminQueries.messageQueueJson(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":"
+                + queue.getMaxOffset()
                 + ",\"consumerOffset\":" + consumedCount(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
                 + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
     }
@@ -190,7 +198,7 @@ final class AdminStatisticsHandler {
      *
      * @param topic the topic to include; empty for all topics of the group
      */
-    private static void queues(
+    private static void fetchQueueProgress(
             RemotingRequest request, String group, String topic, Consumer<List<GroupQueueInfo>> callback) {
         AdminQueryHandler.describeGroup(
                 request,
@@ -203,7 +211,7 @@ final class AdminStatisticsHandler {
     private MessageRateTracker.CounterHistory consumedHistory(String group, String topic, List<GroupQueueInfo> queues) {
         // Queries for consumer groups or topics that do not exist all share one rate counter. The number of counters is
         // limited, and such queries could otherwise evict the real ones.
-        return sample(
+        return recordSample(
                 queues.isEmpty() ? "" : "group " + group + ' ' + topic,
                 sum(queues, AdminStatisticsHandler::consumedCount));
     }

@@ -73,14 +73,14 @@ final class BroadcastNewQueueTracker {
         }
     }
 
-    synchronized void pulled(String name, int queueId, ToIntFunction<String> queueCount) {
+    synchronized void onPulled(String name, int queueId, ToIntFunction<String> queueCount) {
         Topic topic = topics.get(name);
         if (topic != null && queueId >= topic.knownQueueCount && queueId < queueCount.applyAsInt(name)) {
             topic.pulledQueues.set(queueId);
         }
     }
 
-    synchronized boolean contains(String name, int queueId) {
+    synchronized boolean isUnpulledNewQueue(String name, int queueId) {
         Topic topic = topics.get(name);
         return topic != null && queueId >= topic.knownQueueCount && !topic.pulledQueues.get(queueId);
     }

@@ -37,8 +37,8 @@ final class CachingRouteSource implements RouteSource {
     }
 
     @Override
-    public List<BrokerGroup> groups() {
-        return source.groups();
+    public List<BrokerGroup> routedGroupNames() {
+        return source.routedGroupNames();
     }
 
     @Override

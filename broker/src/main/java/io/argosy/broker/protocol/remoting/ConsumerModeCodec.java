@@ -63,7 +63,7 @@ final class ConsumerModeCodec {
      * Formats a consumer's start position, type and message model as JSON members, without the enclosing braces. Admin
      * tools require all three, so an unknown value is replaced by RocketMQ's default.
      */
-    static String json(ConsumerMode mode) {
+    static String toJson(ConsumerMode mode) {
         String start = mode.getStartPosition().isEmpty() ? START_POSITIONS.get(0) : mode.getStartPosition();
         return "\"consumeFromWhere\":" + RemotingJson.quoted(start)
                 + ",\"consumeType\":" + RemotingJson.quoted(CONSUME_TYPES.get(mode.getPulling() ? 0 : 1))

@@ -43,14 +43,14 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     private static final int FIRST_DELAY_LEVEL = 3;
 
     void sendBack(RemotingRequest request) {
-        String group = request.text("group");
-        long position = request.number("offset");
+        String group = request.stringField("group");
+        long position = request.longField("offset");
         // The request identifies the failed message by a position number. If that number has the retry flag, look the
         // message up in the consumer group's retry topic. The request's originTopic is unreliable: the client copies it
         // from the message, which the application may have modified.
-        String named = MessageQueuePosition.decode(position).retry()
+        String named = MessageQueuePosition.decode(position).inRetryTopic()
                 ? ResourceNames.RETRY_PREFIX + group
-                : request.textOr("originTopic", "");
+                : request.stringFieldOr("originTopic", "");
         OffsetMessageIds.Location location =
                 ids.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notFoundError);
         PullAndOffsetHandler.readMessage(request, group, location.topic(), location.position(), found -> {
@@ -76,9 +76,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      */
     private static boolean matchesRequest(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
-        String id = request.textOr("originMsgId", "");
+        String id = request.stringFieldOr("originMsgId", "");
         return read.getSystemProperties().getQueueOffset() == place.offset()
-                && (OffsetMessageIds.isComplete(position)
+                && (OffsetMessageIds.isResolvableWithoutTopic(position)
                         || id.isEmpty()
                         || id.equals(read.getSystemProperties().getMessageId())
                         || OffsetMessageIds.Id.parse(id)
@@ -103,7 +103,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
             return false;
         }
         String group = sent.topic().substring(ResourceNames.RETRY_PREFIX.length());
-        deadLetter(request, group, sent.topic(), message, (int) attempts, lastAttemptFailed(attempts));
+        moveToDeadLetterQueue(request, group, sent.topic(), message, (int) attempts, lastAttemptFailedText(attempts));
         return true;
     }
 
@@ -119,28 +119,28 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
         long count = copy.reconsumeTimes();
         boolean lacksLast = Long.toString(FIRST_DELAY_LEVEL + count)
-                .equals(copy.properties().get(RemotingProperties.DELAY));
+                .equals(copy.properties().get(RemotingProperties.DELAY_LEVEL));
         return lacksLast ? count + 1 : count;
     }
 
     private void scheduleRetry(
             RemotingRequest request, String group, OffsetMessageIds.Location location, Message message) {
         ClassicPart own = withOrigin(RemotingMessageProperties.of(message), location);
-        int level = (int) request.numberOr("delayLevel", 0);
-        Optional<GroupRetrySettings> rules = RemotingClientSessions.of(request).rules(group);
-        long asked = request.numberOr("maxReconsumeTimes", -1);
+        int level = (int) request.longFieldOr("delayLevel", 0);
+        Optional<GroupRetrySettings> rules = RemotingClientSessions.of(request).retrySettingsOf(group);
+        long asked = request.longFieldOr("maxReconsumeTimes", -1);
         long retries = rules.flatMap(GroupRetrySettings::retries).orElse((int) (asked < 0 ? DEFAULT_RETRIES : asked));
         ClassicPart.Builder part = own.toBuilder().setReconsumeTimes(own.getReconsumeTimes() + 1);
         addIfAbsent(
                 part,
-                RemotingProperties.ORIGIN_ID,
+                RemotingProperties.ORIGIN_MESSAGE_ID,
                 message.getSystemProperties().getMessageId());
         if (level < 0 || own.getReconsumeTimes() >= retries) {
             int attempts = part.getReconsumeTimes();
-            String reason = level < 0 ? "its consumer did not want it again" : lastAttemptFailed(attempts);
+            String reason = level < 0 ? "its consumer did not want it again" : lastAttemptFailedText(attempts);
             Message last = RemotingMessageProperties.set(message.toBuilder(), part.build())
                     .build();
-            deadLetter(request, group, location.topic(), last, attempts, reason);
+            moveToDeadLetterQueue(request, group, location.topic(), last, attempts, reason);
             return;
         }
         long delayMillis = level > 0
@@ -148,7 +148,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 : rules.flatMap(known -> known.delayMillis(own.getReconsumeTimes()))
                         .orElse(RemotingMessageCodec.delayLevelMillis(FIRST_DELAY_LEVEL + own.getReconsumeTimes()));
         SendRequestBuilder send = new SendRequestBuilder();
-        send.add(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
+        send.add(copyMessageForTopic(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
         RemotingApiCall call = new RemotingApiCall(request, group, TIMEOUT);
         call.invoke(BrokerApi::send, send.build(senderIds.getAsLong()), result -> {
             result.messages().get(0).error().ifPresentOrElse(call.onError(), request::respondOk);
@@ -164,7 +164,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * original topic to resend it.
      */
     private static ClassicPart withOrigin(ClassicPart part, OffsetMessageIds.Location location) {
-        if (location.position().retry()) {
+        if (location.position().inRetryTopic()) {
             return part;
         }
         ClassicPart.Builder changed = part.toBuilder()
@@ -186,7 +186,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         }
     }
 
-    private Message copy(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
+    private Message copyMessageForTopic(Message message, String topic, ClassicPart.Builder part, long delayMillis) {
         Message.Builder copy = Message.newBuilder();
         message.getUserPropertiesMap().forEach((name, value) -> {
             // Clients may not send certain properties, such as those that mark a dead-letter message. Store these in
@@ -218,14 +218,14 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      *
      * @param topic the topic that the server read the message from, or that the client sent it to
      */
-    private void deadLetter(
+    private void moveToDeadLetterQueue(
             RemotingRequest request, String group, String topic, Message message, int attempts, String reason) {
         ClassicPart part = RemotingMessageProperties.of(message);
         String origin = RemotingMessageProperties.property(message, RemotingProperties.RETRY_TOPIC)
                 .orElse(topic);
         // Respond with the fields of a send response. The client may have issued this request as an ordinary send to
         // its retry topic, and then expects them.
-        String offsetId = ids.ofPending(request, 0).text();
+        String offsetId = ids.ofPendingMessage(request, 0).text();
         Map<String, String> fields = Map.of("msgId", offsetId, "queueId", "0", "queueOffset", "0");
         QueueName source = new QueueName(topic, part.getOriginQueueId());
         ByteBuffer bytes = ByteBuffer.wrap(message.toByteArray());
@@ -253,7 +253,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         }
     }
 
-    private static String lastAttemptFailed(long attempt) {
+    private static String lastAttemptFailedText(long attempt) {
         return "the last attempt (number " + attempt + ") failed";
     }
 }

@@ -17,13 +17,13 @@ final class DedupSenderIdAllocator {
     private static final int IDS_MAX = 4096;
 
     private long lastId;
-    private long sharedId;
+    private long currentSenderId;
 
     /**
      * The hashes of the message IDs that were sent with the current sender ID. A hash collision is harmless: it only
      * starts a new sender ID.
      */
-    private Set<Integer> ids = new HashSet<>();
+    private Set<Integer> sentMessageIdHashes = new HashSet<>();
 
     /**
      * Creates the allocator.
@@ -32,7 +32,7 @@ final class DedupSenderIdAllocator {
      */
     DedupSenderIdAllocator(long first) {
         lastId = first;
-        sharedId = first;
+        currentSenderId = first;
     }
 
     /** Returns a sender ID that has not been used before. */
@@ -42,11 +42,12 @@ final class DedupSenderIdAllocator {
 
     /** Returns the sender ID for a send request with these message IDs. */
     synchronized long senderIdOf(List<String> messageIds) {
-        if (ids.size() >= IDS_MAX || messageIds.stream().anyMatch(id -> ids.contains(id.hashCode()))) {
-            sharedId = newId();
-            ids = new HashSet<>();
+        if (sentMessageIdHashes.size() >= IDS_MAX
+                || messageIds.stream().anyMatch(id -> sentMessageIdHashes.contains(id.hashCode()))) {
+            currentSenderId = newId();
+            sentMessageIdHashes = new HashSet<>();
         }
-        messageIds.forEach(id -> ids.add(id.hashCode()));
-        return sharedId;
+        messageIds.forEach(id -> sentMessageIdHashes.add(id.hashCode()));
+        return currentSenderId;
     }
 }

@@ -14,7 +14,7 @@ public interface MessageLookupSource {
      * @param id a message ID; empty to search for the key
      * @param key a message key
      */
-    record Query(String topic, String id, String key, long fromMillis, long toMillis, int max) {}
+    record Query(String topic, String id, String key, long fromMillis, long toMillis, int messagesMax) {}
 
     /**
      * Returns a view of this source for one caller. Its searches count toward that caller's quotas, and are queued

@@ -36,7 +36,7 @@ final class MessageRateTracker {
     private final Map<String, CounterHistory> counts = new LinkedHashMap<>(16, 0.75f, true);
 
     /** Records the current value of the named counter, and returns its history. */
-    CounterHistory sample(String name, long count, long nowMillis) {
+    CounterHistory recordSample(String name, long count, long nowMillis) {
         Sample now = new Sample(nowMillis, count);
         synchronized (counts) {
             CounterHistory known = counts.get(name);
@@ -109,7 +109,7 @@ final class MessageRateTracker {
                     .count;
         }
 
-        synchronized long now() {
+        synchronized long latestCount() {
             return newest.count;
         }
     }

@@ -26,18 +26,18 @@ import java.util.function.Consumer;
  *     merge the responses
  */
 record MessageSearchHandler(
-        MessageLookupSource finder,
+        MessageLookupSource lookupSource,
         OffsetMessageIds ids,
         BooleanSupplier isLeader,
-        RemotingAccessControl keys,
+        RemotingAccessControl accessControl,
         RemotingRequestAuditor audit,
         InstantSource clock) {
 
     private static final int MESSAGES_MAX = 64;
 
     void search(RemotingRequest request) {
-        String topic = request.text("topic");
-        String key = request.text("key");
+        String topic = request.stringField("topic");
+        String key = request.stringField("key");
         if (!isLeader.getAsBoolean()) {
             request.respond(RemotingResponseCode.NOT_FOUND, "only the leader serves this request");
             return;
@@ -49,8 +49,8 @@ record MessageSearchHandler(
         // The search key may be a broker-generated message ID, which encodes a storage location. Clients send the same
         // request to every broker group of the topic. So use the location only if it is in this broker group and in the
         // requested topic.
-        Optional<OffsetMessageIds.Location> location =
-                locate(request, key).filter(at -> request.fullName(at.topic()).equals(request.fullName(topic)));
+        Optional<OffsetMessageIds.Location> location = locate(request, key)
+                .filter(at -> request.namespacedName(at.topic()).equals(request.namespacedName(topic)));
         if (location.isEmpty()) {
             find(request, topic, key, "");
             return;
@@ -71,7 +71,8 @@ record MessageSearchHandler(
      * not such an ID of this broker group.
      */
     Optional<OffsetMessageIds.Location> locate(RemotingRequest request, String offsetId) {
-        return OffsetMessageIds.Id.parse(offsetId).flatMap(id -> ids.locate(request, id, request.textOr("topic", "")));
+        return OffsetMessageIds.Id.parse(offsetId)
+                .flatMap(id -> ids.locate(request, id, request.stringFieldOr("topic", "")));
     }
 
     /** Encodes a message that a lookup has found in the format that remoting consumers read. */
@@ -85,30 +86,30 @@ record MessageSearchHandler(
      * Clients before 5.x do not name the topic in this request.
      */
     void findByOffsetId(RemotingRequest request) {
-        String named = request.textOr("topic", "");
-        ids.locate(request, request.number("offset"), named)
+        String named = request.stringFieldOr("topic", "");
+        ids.locate(request, request.longField("offset"), named)
                 .ifPresentOrElse(
                         at -> findAt(request, at.topic(), at.position(), found -> respond(request, at.topic(), found)),
                         () -> respond(request, named, List.of()));
     }
 
     private String requireReadable(RemotingRequest request, String topic) {
-        String full = request.fullName(topic);
-        if (!keys.mayRead(request.user, full)) {
+        String full = request.namespacedName(topic);
+        if (!accessControl.mayRead(request.user, full)) {
             String reason = "user '" + request.user + "' lacks the permission to subscribe topic:" + full;
             throw audit.recordDenial(request, "find messages", "topic:" + full, reason);
         }
         return full;
     }
 
-    private MessageLookupSource finderOf(RemotingRequest request) {
-        return finder.forCaller(request.user, request.address());
+    private MessageLookupSource lookupSourceOf(RemotingRequest request) {
+        return lookupSource.forCaller(request.user, request.clientAddress());
     }
 
     private Consumer<List<Message>> withAudit(RemotingRequest request, String topic, Consumer<List<Message>> callback) {
         return found -> {
             if (!found.isEmpty()) {
-                audit.recordRead(request, request.fullName(topic));
+                audit.recordRead(request, request.namespacedName(topic));
             }
             callback.accept(found);
         };
@@ -116,11 +117,11 @@ record MessageSearchHandler(
 
     private void find(RemotingRequest request, String topic, String id, String key) {
         String full = requireReadable(request, topic);
-        int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.numberOr("maxNum", MESSAGES_MAX)));
-        long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
-        long from = Math.max(0, request.numberOr("beginTimestamp", 0));
+        int max = (int) Math.max(1, Math.min(MESSAGES_MAX, request.longFieldOr("maxNum", MESSAGES_MAX)));
+        long to = Math.min(request.longFieldOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
+        long from = Math.max(0, request.longFieldOr("beginTimestamp", 0));
         var query = new MessageLookupSource.Query(full, id, key, from, to, max);
-        finderOf(request)
+        lookupSourceOf(request)
                 .find(query, withAudit(request, topic, found -> respond(request, topic, found)), request::fail);
     }
 
@@ -132,7 +133,7 @@ record MessageSearchHandler(
     void findAt(
             RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> callback) {
         String full = requireReadable(request, topic);
-        finderOf(request)
+        lookupSourceOf(request)
                 .findAt(
                         full,
                         position.queueId(),
@@ -166,9 +167,9 @@ record MessageSearchHandler(
                     bodies.decompress(found).orElse(found); // A body too large for the response stays compressed.
             ClassicPart own = RemotingMessageProperties.of(message);
             Map<String, String> properties =
-                    RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER);
+                    RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER_NAME);
             if (asked.isPresent()) {
-                properties.remove(RemotingProperties.ID);
+                properties.remove(RemotingProperties.UNIQUE_MESSAGE_ID);
             }
             OffsetMessageIds.Id id = asked.orElseGet(() -> ids.of(request, topic, message));
             read.add(RemotingMessageCodec.encode(message, topic, properties, 0, own, id));

@@ -107,7 +107,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         SystemProperties system = message.getSystemProperties();
         MessageQueuePosition position = new MessageQueuePosition(
                 RemotingMessageCodec.isRetryTopic(topic), system.getQueueId(), system.getQueueOffset());
-        return new Id(host(request), encodePosition(topics.numberOf(request.fullName(topic)), position));
+        return new Id(host(request), encodePosition(topics.numberOf(request.namespacedName(topic)), position));
     }
 
     /**
@@ -115,10 +115,12 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * number, which is taken from the leader's response. This replica may not know the topic yet, if the send has
      * auto-created it.
      */
-    Id ofSent(RemotingRequest request, String topic, int queueId, MessageResult sent) {
+    Id ofSentMessage(RemotingRequest request, String topic, int queueId, MessageResult sent) {
         if (sent.recallHandle().isPresent()) {
-            return ofPending(
-                    request, RecallHandleCodec.ticket(sent.recallHandle().get()));
+            return ofPendingMessage(
+                    request,
+                    RecallHandleCodec.decodeDelayedMessageTicket(
+                            sent.recallHandle().get()));
         }
         var position = new MessageQueuePosition(RemotingMessageCodec.isRetryTopic(topic), queueId, sent.offset());
         return new Id(host(request), encodePosition(sent.topicNumber(), position));
@@ -128,7 +130,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * Returns the ID for a delayed or uncommitted transactional message. Such a message has no queue offset yet, so a
      * lookup of this ID finds nothing.
      */
-    Id ofPending(RemotingRequest request, long ticket) {
+    Id ofPendingMessage(RemotingRequest request, long ticket) {
         return new Id(host(request), encodePosition(ticket));
     }
 
@@ -154,7 +156,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * During a rolling upgrade those bits are left out, because older replicas do not expect them.
      */
     long encodePosition(long ticket) {
-        return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
+        return topics.areEnabled() ? EndTransactionHandler.syntheticOffsetOfPendingMessage(ticket) : ticket;
     }
 
     static long position(int topicNumber, MessageQueuePosition position) {
@@ -175,7 +177,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * Returns whether the storage position in a broker-generated message ID is enough to find the message. If not, the
      * request must also name the topic.
      */
-    static boolean isComplete(long position) {
+    static boolean isResolvableWithoutTopic(long position) {
         return position >>> TOPIC_SHIFT > HAS_TOPIC_FLAG >>> TOPIC_SHIFT;
     }
 
@@ -186,9 +188,9 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * @param named the topic that the request names, used if the number encodes none; may be empty
      */
     Optional<Location> locate(RemotingRequest request, long position, String named) {
-        if (!isComplete(position)) {
+        if (!isResolvableWithoutTopic(position)) {
             MessageQueuePosition place = MessageQueuePosition.decode(position);
-            return named.isEmpty() || place.retry() != RemotingMessageCodec.isRetryTopic(named)
+            return named.isEmpty() || place.inRetryTopic() != RemotingMessageCodec.isRetryTopic(named)
                     ? Optional.empty()
                     : Optional.of(new Location(named, place));
         }
@@ -200,9 +202,10 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         int queueId = (int) (position >>> OFFSET_BITS) & ((1 << QUEUE_BITS) - 1);
         long offset = position & ((1L << OFFSET_BITS) - 1);
         return topics.topicOf((int) topicNumber)
-                .filter(full -> request.fullName(full).equals(full)) // Ignore a topic outside the client's namespace.
+                .filter(full ->
+                        request.namespacedName(full).equals(full)) // Ignore a topic outside the client's namespace.
                 // A permission error would reveal the name of a topic that the client has not named.
-                .filter(full -> full.equals(request.fullName(named)) || mayRead.test(request.user, full))
+                .filter(full -> full.equals(request.namespacedName(named)) || mayRead.test(request.user, full))
                 .map(full -> new Location(
                         Namespaces.stripPrefix(namespace, full),
                         new MessageQueuePosition(RemotingMessageCodec.isRetryTopic(full), queueId, offset)));
@@ -214,7 +217,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * belongs to this broker group.
      */
     Optional<Location> locate(RemotingRequest request, Id id, String named) {
-        boolean isOurs = isComplete(id.position)
+        boolean isOurs = isResolvableWithoutTopic(id.position)
                 || id.host.equals(HostAddress.NONE)
                 || id.host.equals(localHost(request.connection))
                 || id.host.equals(host(request));

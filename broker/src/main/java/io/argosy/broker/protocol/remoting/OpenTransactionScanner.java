@@ -54,7 +54,7 @@ public final class OpenTransactionScanner {
     private final PendingMessageReader pendingReader;
     private final TopicCatalog topics;
     private final Supplier<Namespaces> namespaces;
-    private final Executor background;
+    private final Executor backgroundExecutor;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
 
@@ -64,13 +64,13 @@ public final class OpenTransactionScanner {
 
     // The results so far, and the next position, of the current pass over all open transactions. A pass may take
     // several scans. Only the thread that has set `scanning` uses these two fields.
-    private final Map<String, Set<String>> foundInPass = new HashMap<>();
+    private final Map<String, Set<String>> foundInCurrentScan = new HashMap<>();
     private PendingMessageTable.DueTicket scanCursor = SCAN_START;
 
     /**
      * Creates the scanner.
      *
-     * @param background the executor that runs the scans; it may reject a task
+     * @param backgroundExecutor the executor that runs the scans; it may reject a task
      * @param clock the clock for the age of transactions
      * @param nanoClock the monotonic clock for the pause between two scans
      * @param ageMillisMin the age at which a transaction gets its first status check
@@ -81,7 +81,7 @@ public final class OpenTransactionScanner {
             PendingMessageReader pendingReader,
             TopicCatalog topics,
             Supplier<Namespaces> namespaces,
-            Executor background,
+            Executor backgroundExecutor,
             InstantSource clock,
             LongSupplier nanoClock,
             long ageMillisMin,
@@ -92,7 +92,7 @@ public final class OpenTransactionScanner {
         this.pendingReader = pendingReader;
         this.topics = topics;
         this.namespaces = namespaces;
-        this.background = background;
+        this.backgroundExecutor = backgroundExecutor;
         this.clock = clock;
         this.nanoClock = nanoClock;
         this.nextScanNanos = nanoClock.getAsLong();
@@ -105,7 +105,7 @@ public final class OpenTransactionScanner {
     public Map<String, Set<String>> openTransactions() {
         if (nanoClock.getAsLong() - nextScanNanos >= 0 && scanning.compareAndSet(false, true)) {
             try {
-                background.execute(this::scan);
+                backgroundExecutor.execute(this::scan);
             } catch (RejectedExecutionException busy) {
                 scanning.set(false); // The next call tries again.
             }
@@ -117,11 +117,11 @@ public final class OpenTransactionScanner {
         long beginNanos = nanoClock.getAsLong();
         try {
             if (continueScan(clock.millis() - ageMillisMin + 1)) {
-                openTransactions = Map.copyOf(foundInPass);
-                foundInPass.clear();
+                openTransactions = Map.copyOf(foundInCurrentScan);
+                foundInCurrentScan.clear();
                 scanCursor = SCAN_START;
             } else {
-                openTransactions = union(openTransactions, foundInPass);
+                openTransactions = union(openTransactions, foundInCurrentScan);
             }
         } catch (StoreClosedException e) {
             log.debug("transaction lookup ended by shutdown");
@@ -149,7 +149,8 @@ public final class OpenTransactionScanner {
             pendingTable
                     .find(due.ticket())
                     .filter(message -> message.state() == PendingMessage.State.HALF)
-                    .ifPresent(half -> topics.topic(half.topicId()).ifPresent(topic -> add(half, topic, foundInPass)));
+                    .ifPresent(half ->
+                            topics.topic(half.topicId()).ifPresent(topic -> add(half, topic, foundInCurrentScan)));
             return true;
         });
         return rows[0] <= rowsMax;
@@ -166,7 +167,7 @@ public final class OpenTransactionScanner {
 
     private void add(PendingMessage half, TopicView topic, Map<String, Set<String>> found) {
         try {
-            Optional<PendingMessage> whole = pendingReader.withBytes(half).filter(PendingMessage::isPending);
+            Optional<PendingMessage> whole = pendingReader.loadPayload(half).filter(PendingMessage::isPending);
             if (whole.isEmpty()) {
                 return;
             }

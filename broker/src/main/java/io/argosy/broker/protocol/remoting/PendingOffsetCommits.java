@@ -19,9 +19,9 @@ final class PendingOffsetCommits {
         static Key of(RemotingRequest request) {
             return new Key(
                     request.connection,
-                    request.text("consumerGroup"),
-                    request.text("topic"),
-                    request.number("queueId"));
+                    request.stringField("consumerGroup"),
+                    request.stringField("topic"),
+                    request.longField("queueId"));
         }
     }
 
@@ -32,7 +32,7 @@ final class PendingOffsetCommits {
         if (GoClientQuirks.isFromGoClient(commit.frame)) {
             Key key = Key.of(commit);
             latestCommits.put(key, commit);
-            commit.whenWritten(() -> latestCommits.remove(key, commit));
+            commit.whenResponseWritten(() -> latestCommits.remove(key, commit));
         }
     }
 
@@ -45,7 +45,7 @@ final class PendingOffsetCommits {
         if (commit == null) {
             action.run();
         } else {
-            commit.whenWritten(() -> query.runLater(action));
+            commit.whenResponseWritten(() -> query.runLater(action));
         }
     }
 }

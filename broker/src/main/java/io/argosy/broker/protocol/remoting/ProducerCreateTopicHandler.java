@@ -28,11 +28,11 @@ final class ProducerCreateTopicHandler {
     static Consumer<RemotingRequest> withProducerFallback(
             Consumer<RemotingRequest> asOperator, TopicRegistrationWaiter nameServers) {
         return request -> {
-            long queues = request.numberOr("writeQueueNums", 0);
+            long queues = request.longFieldOr("writeQueueNums", 0);
             if (queues == (int) queues
-                    && queues == request.numberOr("readQueueNums", 0)
-                    && request.numberOr("perm", READ_WRITE) == READ_WRITE
-                    && request.textOr("attributes", "").isEmpty()) {
+                    && queues == request.longFieldOr("readQueueNums", 0)
+                    && request.longFieldOr("perm", READ_WRITE) == READ_WRITE
+                    && request.stringFieldOr("attributes", "").isEmpty()) {
                 request.onDenied(
                         reason -> request.runLater(() -> createAsProducer(request, (int) queues, reason, nameServers)));
             }
@@ -49,11 +49,11 @@ final class ProducerCreateTopicHandler {
                         + " an operator: " + denial);
         RemotingApiCall.Method<String, EmptyResult> ensure =
                 (api, context, topic, done) -> api.createIfAbsent(context, topic, queues, done);
-        String name = request.text("topic");
+        String name = request.stringField("topic");
         new RemotingApiCall(request, "", TIMEOUT, onError)
                 .invoke(
                         ensure,
                         name,
-                        done -> nameServers.whenRegistered(request.fullName(name), queues, request::respondOk));
+                        done -> nameServers.whenRegistered(request.namespacedName(name), queues, request::respondOk));
     }
 }

@@ -65,10 +65,10 @@ final class PullAndOffsetHandler {
     private static final long NO_TOPIC_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The same delay for a retry topic. It adds no latency, because a retried message is delayed for longer. */
-    private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long NO_RETRY_TOPIC_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The delay before redirecting a pull with an unknown filter. Prevents a tight loop if no replica knows it. */
-    private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long REDIRECT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final String SQL = "SQL92";
 
@@ -94,46 +94,48 @@ final class PullAndOffsetHandler {
     // ---- messages ----
 
     void pull(RemotingRequest request) {
-        String group = request.text("consumerGroup");
-        String topic = request.text("topic");
-        int queueId = (int) request.number("queueId");
-        long offset = request.number("queueOffset");
-        int flag = (int) request.numberOr("sysFlag", 0);
+        String group = request.stringField("consumerGroup");
+        String topic = request.stringField("topic");
+        int queueId = (int) request.longField("queueId");
+        long offset = request.longField("queueOffset");
+        int flag = (int) request.longFieldOr("sysFlag", 0);
         long waitMillis = (flag & SUSPEND_FLAG) == 0
                 ? 0
-                : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.numberOr("suspendTimeoutMillis", 0)));
+                : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.longFieldOr("suspendTimeoutMillis", 0)));
         RemotingClientSessions.of(request).onPulled(request, group, topic, queueId);
-        if ((flag & COMMIT_FLAG) != 0 && request.numberOr("commitOffset", -1) > 0) {
+        if ((flag & COMMIT_FLAG) != 0 && request.longFieldOr("commitOffset", -1) > 0) {
             RemotingRequest commit = request.detachedCopy(
                     reason -> log.debug("an offset was not stored group={} reason={}", group, reason));
-            commitOffset(commit, groupQueue(request), request.number("commitOffset"), () -> {});
+            commitOffset(commit, groupQueue(request), request.longField("commitOffset"), () -> {});
         }
         if (offset < 0) {
             RemotingRequest lookup =
                     request.detachedCopy(reason -> request.respond(RemotingResponseCode.ERROR, reason));
-            offset(lookup, groupQueue(request), stored -> respond(request, OFFSET_MOVED, Math.max(0, stored)));
+            lookUpCommittedOffset(
+                    lookup, groupQueue(request), stored -> respond(request, OFFSET_MOVED, Math.max(0, stored)));
             return;
         }
         if (needsHeartbeat(request)) {
             request.connection.schedule(
-                    REDIRECT_NANOS, () -> respond(request, RemotingResponseCode.NO_MESSAGE, offset));
+                    REDIRECT_DELAY_NANOS, () -> respond(request, RemotingResponseCode.NO_MESSAGE, offset));
             return;
         }
-        int count = (int) Math.max(1, request.numberOr("maxMsgNums", 32));
-        RawFilterExpression filter = filter(request, flag, group, topic);
+        int count = (int) Math.max(1, request.longFieldOr("maxMsgNums", 32));
+        RawFilterExpression filter = filterExpressionOf(request, flag, group, topic);
         Duration wait = Duration.ofMillis(waitMillis);
         PullRequest pull = new PullRequest(
                 group, new QueueName(topic, queueId), offset, filter, count, wait, PullMode.REMOTING_CONSUMER);
-        request.whenWritten(
+        request.whenResponseWritten(
                 request.connection.onClosing(() -> respond(request, RemotingResponseCode.NO_MESSAGE, offset)));
         if (request.isAnswered()) {
             return;
         }
-        read(request, pull, wait.plusSeconds(10), result -> onPulled(request, topic, offset, result));
+        pullFromBroker(request, pull, wait.plusSeconds(10), result -> onPulled(request, topic, offset, result));
     }
 
     /** Pulls through the broker API. After a rejection, the action gets an empty result that carries the error. */
-    private static void read(RemotingRequest request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
+    private static void pullFromBroker(
+            RemotingRequest request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
         Consumer<BrokerError> onError =
                 error -> action.accept(PullResult.empty(error.code(), error.text(), pull.offset()));
         new RemotingApiCall(request, pull.group(), timeout, onError).invoke(BrokerApi::pull, pull, action);
@@ -146,24 +148,24 @@ final class PullAndOffsetHandler {
      * no option either, because the client cannot apply an SQL filter itself.
      */
     private static boolean needsHeartbeat(RemotingRequest request) {
-        String topic = request.text("topic");
+        String topic = request.stringField("topic");
         return GoClientQuirks.isFromGoClient(request.frame)
-                && (request.numberOr("sysFlag", 0) & SUBSCRIPTION_FLAG) == 0
+                && (request.longFieldOr("sysFlag", 0) & SUBSCRIPTION_FLAG) == 0
                 && !RemotingMessageCodec.isRetryTopic(topic)
                 && RemotingClientSessions.of(request)
-                        .subscribedFilter(request.text("consumerGroup"), topic)
+                        .subscribedFilter(request.stringField("consumerGroup"), topic)
                         .isEmpty();
     }
 
     /** Returns the filter in the pull request, or else the one in the client's last heartbeat. */
-    private RawFilterExpression filter(RemotingRequest request, int flag, String group, String topic) {
-        String type = request.textOr("expressionType", "TAG");
+    private RawFilterExpression filterExpressionOf(RemotingRequest request, int flag, String group, String topic) {
+        String type = request.stringFieldOr("expressionType", "TAG");
         if ((flag & SUBSCRIPTION_FLAG) != 0) {
-            return RemotingClientSessions.filter(request.textOr("subscription", "*"), type);
+            return RemotingClientSessions.filter(request.stringFieldOr("subscription", "*"), type);
         }
         RemotingClientSessions sessions = RemotingClientSessions.of(request);
         Optional<SubscriptionVersions> outdated = sessions.versions(group)
-                .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
+                .filter(versions -> versions.isOutdated(topic, request.longFieldOr("subVersion", 0)));
         // If this consumer's filter is unknown, borrow one from another member of its consumer group, but only for SQL.
         // A borrowed tag filter could skip messages that this consumer wants.
         Optional<RawFilterExpression> known =
@@ -208,13 +210,14 @@ final class PullAndOffsetHandler {
             case MESSAGE_NOT_FOUND ->
                 respond(
                         request,
-                        next > requested ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE,
+                        next > requested ? RemotingResponseCode.NO_MATCHING_MESSAGE : RemotingResponseCode.NO_MESSAGE,
                         next);
             case OFFSET_NOT_FOUND -> respondOutOfRange(request, next);
             case TOPIC_NOT_FOUND -> {
                 if (canBeAutoCreated(request, topic)) {
-                    long delayNanos =
-                            RemotingMessageCodec.isRetryTopic(topic) ? NO_RETRIES_NANOS : NO_TOPIC_DELAY_NANOS;
+                    long delayNanos = RemotingMessageCodec.isRetryTopic(topic)
+                            ? NO_RETRY_TOPIC_DELAY_NANOS
+                            : NO_TOPIC_DELAY_NANOS;
                     request.connection.schedule(
                             delayNanos, () -> respond(request, RemotingResponseCode.NO_MESSAGE, requested));
                 } else {
@@ -228,7 +231,7 @@ final class PullAndOffsetHandler {
     /**
      * Responds to a pull whose offset is outside the queue. Consumers normally get {@link RemotingResponseCode#OFFSET_MOVED}.
      *
-     * <p>A broadcast consumer, which keeps its offsets in a local file, gets {@link RemotingResponseCode#FILTERED}
+     * <p>A broadcast consumer, which keeps its offsets in a local file, gets {@link RemotingResponseCode#NO_MATCHING_MESSAGE}
      * instead. That code makes it continue at the offset in the response. After MOVED, it would reread its file, and
      * then either use the same invalid offset or start at the end.
      *
@@ -236,17 +239,17 @@ final class PullAndOffsetHandler {
      * from a deleted topic of the same name, so it has seen none of the retained messages.
      */
     private void respondOutOfRange(RemotingRequest request, long nearest) {
-        if (RemotingClientSessions.of(request).isBroadcast(request.text("consumerGroup"))) {
+        if (RemotingClientSessions.of(request).isBroadcast(request.stringField("consumerGroup"))) {
             long first = boundsOf(request).min();
-            boolean trimmed = nearest > request.number("queueOffset");
-            respond(request, RemotingResponseCode.FILTERED, trimmed ? nearest : Math.min(nearest, first));
+            boolean trimmed = nearest > request.longField("queueOffset");
+            respond(request, RemotingResponseCode.NO_MATCHING_MESSAGE, trimmed ? nearest : Math.min(nearest, first));
         } else {
             respond(request, OFFSET_MOVED, nearest);
         }
     }
 
     private boolean canBeAutoCreated(RemotingRequest request, String topic) {
-        String full = request.fullName(topic);
+        String full = request.namespacedName(topic);
         return RemotingMessageCodec.isRetryTopic(full)
                 || ResourceNames.isDlqTopic(full)
                 || (ResourceNames.isAutoCreatable(full)
@@ -254,16 +257,16 @@ final class PullAndOffsetHandler {
                                 .anyMatch(group -> group.autoCreateQueues().isPresent()));
     }
 
-    private static QueueName queue(RemotingRequest request) {
-        return new QueueName(request.text("topic"), (int) request.number("queueId"));
+    private static QueueName queueNameOf(RemotingRequest request) {
+        return new QueueName(request.stringField("topic"), (int) request.longField("queueId"));
     }
 
     private static GroupQueue groupQueue(RemotingRequest request) {
-        return new GroupQueue(request.text("consumerGroup"), queue(request), true);
+        return new GroupQueue(request.stringField("consumerGroup"), queueNameOf(request), true);
     }
 
     private QueueBoundsLookup.Bounds boundsOf(RemotingRequest request) {
-        return queueBounds.of(request.fullName(request.text("topic")), (int) request.number("queueId"));
+        return queueBounds.of(request.namespacedName(request.stringField("topic")), (int) request.longField("queueId"));
     }
 
     private void respond(RemotingRequest request, int code, long next) {
@@ -276,7 +279,8 @@ final class PullAndOffsetHandler {
         fields.put("nextBeginOffset", Long.toString(next));
         fields.put("minOffset", Long.toString(now.min()));
         fields.put("maxOffset", Long.toString(Math.max(next, now.max())));
-        fields.put("suggestWhichBrokerId", Integer.toString(nextReplica(request, (int) request.number("queueId"))));
+        fields.put("suggestWhichBrokerId", Integer.toString(suggestedReplicaId(request, (int)
+                request.longField("queueId"))));
         request.respond(code, code == RemotingResponseCode.SUCCESS ? "" : "no message", fields, messages);
     }
 
@@ -284,7 +288,7 @@ final class PullAndOffsetHandler {
      * Returns the replica that the consumer should pull from next. Queues are spread over the replicas, so that the
      * failure of one pauses only some queues.
      */
-    private int nextReplica(RemotingRequest request, int queueId) {
+    private int suggestedReplicaId(RemotingRequest request, int queueId) {
         RemotingConnection connection = request.connection;
         boolean here = !connection.isClosing() && !needsHeartbeat(request);
         List<Replica> available = routes.localGroups().stream()
@@ -307,16 +311,16 @@ final class PullAndOffsetHandler {
     // ---- offsets ----
 
     /** Responds with the committed offset, or {@link RemotingResponseCode#NOT_FOUND} if there certainly is none. */
-    void queryCommitted(RemotingRequest request) {
-        pendingCommits.afterCommit(request, () -> readCommitted(request));
+    void queryCommittedOffset(RemotingRequest request) {
+        pendingCommits.afterCommit(request, () -> readCommittedOffset(request));
     }
 
-    private void readCommitted(RemotingRequest request) {
-        offset(request, groupQueue(request), stored -> {
+    private void readCommittedOffset(RemotingRequest request) {
+        lookUpCommittedOffset(request, groupQueue(request), stored -> {
             if (stored >= 0) {
                 request.respondOk(Map.of("offset", Long.toString(stored)));
             } else {
-                sendStartOffset(request, "false".equals(request.textOr("setZeroIfNotFound", "")));
+                sendStartOffset(request, "false".equals(request.stringFieldOr("setZeroIfNotFound", "")));
             }
         });
     }
@@ -327,7 +331,7 @@ final class PullAndOffsetHandler {
      * Otherwise the response is "not found".
      */
     private void sendStartOffset(RemotingRequest request, boolean neverZero) {
-        query(request, Position.BEGINNING, 0, first -> {
+        lookUpOffsetByPolicy(request, Position.BEGINNING, 0, first -> {
             if (first == 0 && !neverZero) {
                 request.respondOk(Map.of("offset", "0"));
             } else {
@@ -337,7 +341,7 @@ final class PullAndOffsetHandler {
     }
 
     /** Looks up a committed offset: -1 if there is none, and 0 for a missing topic. Other errors fail the request. */
-    private void offset(RemotingRequest request, GroupQueue queue, LongConsumer response) {
+    private void lookUpCommittedOffset(RemotingRequest request, GroupQueue queue, LongConsumer response) {
         Consumer<BrokerError> onError = error -> {
             switch (error.code()) {
                 case OFFSET_NOT_FOUND -> response.accept(-1);
@@ -353,7 +357,7 @@ final class PullAndOffsetHandler {
 
     void commitOffset(RemotingRequest request) {
         pendingCommits.add(request);
-        commitOffset(request, groupQueue(request), request.number("commitOffset"), request::respondOk);
+        commitOffset(request, groupQueue(request), request.longField("commitOffset"), request::respondOk);
     }
 
     private static void commitOffset(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
@@ -372,7 +376,7 @@ final class PullAndOffsetHandler {
     }
 
     void queryOffsetByTime(RemotingRequest request) {
-        sendOffset(request, Position.TIMESTAMP, request.number("timestamp"));
+        sendOffset(request, Position.TIMESTAMP, request.longField("timestamp"));
     }
 
     /**
@@ -380,23 +384,25 @@ final class PullAndOffsetHandler {
      * while that consumer ran, it gets the minimum offset instead, so that it skips no messages (see
      * {@link BroadcastNewQueueTracker}).
      */
-    void maxOffset(RemotingRequest request) {
-        boolean added =
-                RemotingClientSessions.of(request).isAddedQueue(request.text("topic"), (int) request.number("queueId"));
+    void queryMaxOffset(RemotingRequest request) {
+        boolean added = RemotingClientSessions.of(request)
+                .isAddedQueue(request.stringField("topic"), (int) request.longField("queueId"));
         sendOffset(request, added ? Position.BEGINNING : Position.END, 0);
     }
 
-    void minOffset(RemotingRequest request) {
+    void queryMinOffset(RemotingRequest request) {
         sendOffset(request, Position.BEGINNING, 0);
     }
 
     private static void sendOffset(RemotingRequest request, Position policy, long millis) {
-        query(request, policy, millis, offset -> request.respondOk(Map.of("offset", Long.toString(offset))));
+        lookUpOffsetByPolicy(
+                request, policy, millis, offset -> request.respondOk(Map.of("offset", Long.toString(offset))));
     }
 
-    private static void query(RemotingRequest request, Position policy, long millis, LongConsumer response) {
+    private static void lookUpOffsetByPolicy(
+            RemotingRequest request, Position policy, long millis, LongConsumer response) {
         OptionalLong time = policy == Position.TIMESTAMP ? OptionalLong.of(millis) : OptionalLong.empty();
-        OffsetQuery query = new OffsetQuery(queue(request), policy, time);
+        OffsetQuery query = new OffsetQuery(queueNameOf(request), policy, time);
         Consumer<BrokerError> onError = error -> {
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
                 response.accept(0);
@@ -404,22 +410,22 @@ final class PullAndOffsetHandler {
                 request.fail(error.text());
             }
         };
-        new RemotingApiCall(request, request.textOr("consumerGroup", ""), TIMEOUT, onError)
+        new RemotingApiCall(request, request.stringFieldOr("consumerGroup", ""), TIMEOUT, onError)
                 .invoke(BrokerApi::findOffset, query, response::accept);
     }
 
     /** Responds with the store time of the oldest message of a queue, or with -1 if the queue is empty. */
     void queryEarliestTime(RemotingRequest request) {
-        String group = request.textOr("consumerGroup", TOOLS_GROUP);
-        String topic = request.text("topic");
-        int queueId = (int) request.number("queueId");
+        String group = request.stringFieldOr("consumerGroup", TOOLS_GROUP);
+        String topic = request.stringField("topic");
+        int queueId = (int) request.longField("queueId");
         Consumer<Optional<Message>> respond = found -> {
             long millis = found.map(message -> RemotingMessageCodec.millis(
                             message.getSystemProperties().getStoreTimestamp()))
                     .orElse(-1L);
             request.respondOk(Map.of("timestamp", Long.toString(millis)));
         };
-        query(request, Position.BEGINNING, 0, first -> {
+        lookUpOffsetByPolicy(request, Position.BEGINNING, 0, first -> {
             readMessage(request, group, topic, new MessageQueuePosition(false, queueId, first), respond);
         });
     }
@@ -433,7 +439,7 @@ final class PullAndOffsetHandler {
             Consumer<Optional<Message>> callback) {
         PullRequest pull = lookupRequest(
                 group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
-        read(request, pull, TIMEOUT, result -> {
+        pullFromBroker(request, pull, TIMEOUT, result -> {
             callback.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });
     }
@@ -444,13 +450,18 @@ final class PullAndOffsetHandler {
 
     /** Validates a filter before the consumer starts to use it. */
     void checkFilter(RemotingRequest request) {
-        RemotingJson subscription = request.body().object("subscriptionData");
+        RemotingJson subscription = request.body().getObject("subscriptionData");
         String group = request.body().text("group").orElse("");
         QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
-        read(request, lookupRequest(group, queue, 0, RemotingClientSessions.filter(subscription)), TIMEOUT, result -> {
-            var illegal = result.error().filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION);
-            illegal.ifPresentOrElse(
-                    error -> request.respond(RemotingResponseCode.ILLEGAL_FILTER, error.text()), request::respondOk);
-        });
+        pullFromBroker(
+                request,
+                lookupRequest(group, queue, 0, RemotingClientSessions.filter(subscription)),
+                TIMEOUT,
+                result -> {
+                    var illegal = result.error().filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION);
+                    illegal.ifPresentOrElse(
+                            error -> request.respond(RemotingResponseCode.ILLEGAL_FILTER, error.text()),
+                            request::respondOk);
+                });
     }
 }

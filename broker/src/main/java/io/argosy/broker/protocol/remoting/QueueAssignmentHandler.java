@@ -31,8 +31,9 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
         String member = RemotingClientSessions.clientName(body, "clientId");
         String strategy = requiredField(body, "strategyName");
         if (!strategy.equals(AVERAGE_STRATEGY) && !strategy.equals(ROUND_ROBIN)) {
-            throw RemotingResponseCode.illegal("the broker supports only the allocation strategies " + AVERAGE_STRATEGY
-                    + " and " + ROUND_ROBIN + "; call setClientRebalance(true) to use another strategy");
+            throw RemotingResponseCode.invalidRequestError(
+                    "the broker supports only the allocation strategies " + AVERAGE_STRATEGY + " and " + ROUND_ROBIN
+                            + "; call setClientRebalance(true) to use another strategy");
         }
         routes.readQueueCounts(request, topic, counts -> {
             List<Queue> queues = new ArrayList<>();
@@ -42,12 +43,13 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
             request.runLater(() -> RemotingClientSessions.members(
                     request,
                     group,
-                    members -> request.respondOk(json(topic, allocate(strategy, queues, members, member)))));
+                    members -> request.respondOk(assignmentJson(topic, allocate(strategy, queues, members, member)))));
         });
     }
 
     private static String requiredField(RemotingJson body, String field) {
-        return body.text(field).orElseThrow(() -> RemotingResponseCode.illegal("the field " + field + " is missing"));
+        return body.text(field)
+                .orElseThrow(() -> RemotingResponseCode.invalidRequestError("the field " + field + " is missing"));
     }
 
     /**
@@ -73,9 +75,9 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
         return queues.subList(start, start + each + (rank < remainder ? 1 : 0));
     }
 
-    private static String json(String topic, List<Queue> queues) {
+    private static String assignmentJson(String topic, List<Queue> queues) {
         Function<Queue, String> assignment = queue -> "{\"messageQueue\":"
-                + AdminQueryHandler.queue(queue.brokerName, topic, queue.queueId) + ",\"mode\":\"PULL\"}";
+                + AdminQueryHandler.messageQueueJson(queue.brokerName, topic, queue.queueId) + ",\"mode\":\"PULL\"}";
         return "{\"messageQueueAssignments\":[" + RemotingJson.join(queues, assignment) + "]}";
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.server.remoting.RemotingResponseCode.illegal;
+import static io.argosy.server.remoting.RemotingResponseCode.invalidRequestError;
 
 import io.argosy.broker.api.QueueLockApi.LockRequest;
 import io.argosy.broker.api.QueueName;
@@ -30,20 +30,21 @@ final class QueueLockHandler {
 
     private static void lockOrUnlock(RemotingRequest request, boolean unlock) {
         RemotingJson body = request.body();
-        String group = body.text("consumerGroup").orElseThrow(() -> illegal("the consumerGroup is missing"));
-        List<RemotingJson> queues = body.objects("mqSet");
+        String group =
+                body.text("consumerGroup").orElseThrow(() -> invalidRequestError("the consumerGroup is missing"));
+        List<RemotingJson> queues = body.getObjectList("mqSet");
         List<QueueName> names = queues.stream()
-                .map(queue -> new QueueName(queue.text("topic").orElse(""), (int) queue.number("queueId")))
+                .map(queue -> new QueueName(queue.text("topic").orElse(""), (int) queue.getLong("queueId")))
                 .toList();
         LockRequest lock = new LockRequest(group, RemotingClientSessions.clientName(body, "clientId"), names, unlock);
         new RemotingApiCall(request, group, TIMEOUT).invoke(BrokerApi::lock, lock, locked -> {
-            String held = RemotingJson.join(locked, index -> queue(queues.get(index)));
+            String held = RemotingJson.join(locked, index -> messageQueueJson(queues.get(index)));
             request.respondOk(unlock ? "" : "{\"lockOKMQSet\":[" + held + "]}");
         });
     }
 
-    private static String queue(RemotingJson queue) {
+    private static String messageQueueJson(RemotingJson queue) {
         String topic = queue.text("topic").orElse("");
-        return AdminQueryHandler.queue(queue.text("brokerName").orElse(""), topic, queue.number("queueId"));
+        return AdminQueryHandler.messageQueueJson(queue.text("brokerName").orElse(""), topic, queue.getLong("queueId"));
     }
 }

@@ -34,9 +34,9 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
         CallContext context = new CallContext(
                 request.clientId(group),
                 request.user.isEmpty() ? AuthenticationResult.NONE : new AuthenticationResult(request.user, ""),
-                request.address(),
-                ClientLanguageCodes.name(request.frame.language()),
-                ClientLanguageCodes.version(request.frame.version()),
+                request.clientAddress(),
+                ClientLanguageCodes.nameOf(request.frame.language()),
+                ClientLanguageCodes.versionName(request.frame.version()),
                 request.isolatedNamespace(),
                 "",
                 sessions.nanoClock.getAsLong() + timeout.toNanos(),
@@ -62,7 +62,7 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
             case FORBIDDEN, UNAUTHORIZED -> RemotingResponseCode.NO_PERMISSION;
             case TOPIC_NOT_FOUND -> RemotingResponseCode.NO_TOPIC;
             case INTERNAL_ERROR -> RemotingResponseCode.ERROR;
-            default -> RemotingResponseCode.ILLEGAL;
+            default -> RemotingResponseCode.INVALID_REQUEST;
         };
     }
 
@@ -89,7 +89,7 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
         }
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return request.isCancelled();
         }
 

@@ -24,13 +24,13 @@ final class RemotingClientRegistry {
     final Map<RemotingClientIdentity, RemotingClientSessions> sessionsByClient = new ConcurrentHashMap<>();
 
     /** The connected producers, by the full name of their producer group. */
-    private final Map<String, Set<RemotingClientSessions>> producers = new ConcurrentHashMap<>();
+    private final Map<String, Set<RemotingClientSessions>> producersByGroup = new ConcurrentHashMap<>();
 
     /** The clients that have sent a message. A producer may send long before its first heartbeat. */
-    private final Set<RemotingClientSessions> senders = ConcurrentHashMap.newKeySet();
+    private final Set<RemotingClientSessions> clientsThatSentMessages = ConcurrentHashMap.newKeySet();
 
     private final Supplier<Map<String, Set<String>>> openTransactions;
-    private final RemotingAccessControl keys;
+    private final RemotingAccessControl accessControl;
     private final OffsetMessageIds offsetIds;
 
     /**
@@ -41,19 +41,21 @@ final class RemotingClientRegistry {
      */
     RemotingClientRegistry(
             Supplier<Map<String, Set<String>>> openTransactions,
-            RemotingAccessControl keys,
+            RemotingAccessControl accessControl,
             OffsetMessageIds offsetIds) {
         this.openTransactions = openTransactions;
-        this.keys = keys;
+        this.accessControl = accessControl;
         this.offsetIds = offsetIds;
     }
 
     void addProducer(String group, RemotingClientSessions client) {
-        producers.computeIfAbsent(group, first -> ConcurrentHashMap.newKeySet()).add(client);
+        producersByGroup
+                .computeIfAbsent(group, first -> ConcurrentHashMap.newKeySet())
+                .add(client);
     }
 
     void removeProducer(String group, RemotingClientSessions client) {
-        producers.computeIfPresent(group, (key, clients) -> {
+        producersByGroup.computeIfPresent(group, (key, clients) -> {
             clients.remove(client);
             return clients.isEmpty() ? null : clients;
         });
@@ -61,15 +63,16 @@ final class RemotingClientRegistry {
 
     void recordSend(RemotingClientSessions client) {
         client.lastSendNanos = client.nanoClock.getAsLong();
-        if (!senders.contains(client)) { // Unlike add, this takes no lock.
-            senders.add(client);
+        if (!clientsThatSentMessages.contains(client)) { // Unlike add, this takes no lock.
+            clientsThatSentMessages.add(client);
         }
     }
 
     RemotingProducers describeProducers(long nowNanos) {
         RemotingProducers.Builder description = RemotingProducers.newBuilder()
-                .setConnected(producers.keySet().stream().anyMatch(group -> !group.endsWith(INNER_PRODUCER_GROUP)));
-        senders.stream()
+                .setConnected(
+                        producersByGroup.keySet().stream().anyMatch(group -> !group.endsWith(INNER_PRODUCER_GROUP)));
+        clientsThatSentMessages.stream()
                 .mapToLong(client -> TimeUnit.NANOSECONDS.toMillis(Math.max(0, nowNanos - client.lastSendNanos)))
                 .min()
                 .ifPresent(idleMillis -> description.setConnected(true).setIdleMillis(idleMillis));
@@ -79,14 +82,14 @@ final class RemotingClientRegistry {
     /** Removes a client whose connection has closed. */
     void remove(Optional<RemotingClientIdentity> name, RemotingClientSessions client) {
         name.ifPresent(known -> sessionsByClient.remove(known, client));
-        senders.remove(client);
-        producers.keySet().forEach(group -> removeProducer(group, client));
+        clientsThatSentMessages.remove(client);
+        producersByGroup.keySet().forEach(group -> removeProducer(group, client));
     }
 
     /** Returns the producer groups that have open transactions in the topic and a producer on this replica. */
     List<String> producersOf(String topic) {
         return openTransactions.get().entrySet().stream()
-                .filter(group -> group.getValue().contains(topic) && producers.containsKey(group.getKey()))
+                .filter(group -> group.getValue().contains(topic) && producersByGroup.containsKey(group.getKey()))
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();
@@ -94,11 +97,11 @@ final class RemotingClientRegistry {
 
     /** Returns the topics that have open transactions of a producer group that is connected to this replica. */
     Set<String> topicsOfProducers() {
-        if (producers.isEmpty()) {
+        if (producersByGroup.isEmpty()) {
             return Set.of();
         }
         return openTransactions.get().entrySet().stream()
-                .filter(group -> producers.containsKey(group.getKey()))
+                .filter(group -> producersByGroup.containsKey(group.getKey()))
                 .flatMap(group -> group.getValue().stream())
                 .collect(Collectors.toSet());
     }
@@ -113,9 +116,9 @@ final class RemotingClientRegistry {
      */
     OfferResult sendTransactionCheck(
             String group, String topic, String user, RecoverOrphanedTransactionCommand question) {
-        List<RemotingConnection> able = producers.getOrDefault(group, Set.of()).stream()
+        List<RemotingConnection> able = producersByGroup.getOrDefault(group, Set.of()).stream()
                 .filter(producer -> user.isEmpty() || producer.user().equals(user))
-                .filter(producer -> keys.mayWrite(producer.user(), topic))
+                .filter(producer -> accessControl.mayWrite(producer.user(), topic))
                 .map(producer -> producer.connection)
                 .toList();
         Optional<RemotingConnection> reading =

@@ -143,14 +143,14 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Returns whether a running broadcast consumer of this client has yet to pull from this newly added queue. */
     synchronized boolean isAddedQueue(String topic, int queueId) {
-        return sessions.values().stream().anyMatch(session -> session.addedQueues.contains(topic, queueId));
+        return sessions.values().stream().anyMatch(session -> session.addedQueues.isUnpulledNewQueue(topic, queueId));
     }
 
     /** Records a pull, after which the queue no longer counts as newly added. */
     synchronized void onPulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
         if (session != null) {
-            session.addedQueues.pulled(topic, queueId, queueCounts(request));
+            session.addedQueues.onPulled(topic, queueId, queueCounts(request));
         }
     }
 
@@ -160,7 +160,7 @@ final class RemotingClientSessions implements RemotingClientState {
             List<String> own = routes.localGroups().stream()
                     .map(RouteSource.BrokerGroup::name)
                     .toList();
-            return routes.placements(request.fullName(topic)).stream()
+            return routes.placements(request.namespacedName(topic)).stream()
                     .filter(placement -> own.contains(placement.group().name()))
                     .mapToInt(RouteSource.TopicQueues::queueCount)
                     .sum();
@@ -173,16 +173,16 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     static String clientId(String name, String group) {
-        return header(name) + '@' + header(group);
+        return escapeHeaderValue(name) + '@' + escapeHeaderValue(group);
     }
 
     /** Returns the session key of a producer group, which may have the same name as a consumer group. */
-    static String producer(String group) {
+    static String producerSessionKey(String group) {
         return PRODUCER_PREFIX + group;
     }
 
     /** Escapes the text for a gRPC header, which must be ASCII. */
-    private static String header(String text) {
+    private static String escapeHeaderValue(String text) {
         StringBuilder out = new StringBuilder(text.length());
         text.chars().forEach(c -> {
             if (c > ' ' && c < 127) {
@@ -196,15 +196,15 @@ final class RemotingClientSessions implements RemotingClientState {
 
     // ---- requests ----
 
-    void heartbeat(RemotingRequest request) {
+    void handleHeartbeat(RemotingRequest request) {
         RemotingJson data = request.body();
         String clientName = clientName(data, "clientID");
         Map<String, Settings> settings = new HashMap<>();
-        for (RemotingJson producer : data.objects("producerDataSet")) {
-            producer.text("groupName").ifPresent(group -> settings.put(producer(group), producerSettings()));
+        for (RemotingJson producer : data.getObjectList("producerDataSet")) {
+            producer.text("groupName").ifPresent(group -> settings.put(producerSessionKey(group), producerSettings()));
         }
         Map<String, RemotingJson> consumers = new HashMap<>();
-        for (RemotingJson consumer : data.objects("consumerDataSet")) {
+        for (RemotingJson consumer : data.getObjectList("consumerDataSet")) {
             consumer.text("groupName").ifPresent(group -> consumers.put(group, consumer));
         }
         consumers.forEach((group, consumer) -> settings.put(group, consumerSettings(group, consumer)));
@@ -213,7 +213,9 @@ final class RemotingClientSessions implements RemotingClientState {
             endSessions(); // The user has changed, and a session is tied to the user that opened it.
         }
         memory.reserve(
-                connection.client().shareOf(connection.client().limits().sessionBudget(), request.user),
+                connection
+                        .client()
+                        .perCallerBudgetOf(connection.client().limits().sessionBudget(), request.user),
                 clientName,
                 settings);
         RemotingClientIdentity now = new RemotingClientIdentity(request.user, clientName);
@@ -237,7 +239,7 @@ final class RemotingClientSessions implements RemotingClientState {
         settings.forEach((group, groupSettings) -> {
             Session session = session(clientName, group);
             if (groupSettings.hasPublishing()) {
-                session.addProducer(request.fullName(group.substring(PRODUCER_PREFIX.length())));
+                session.addProducer(request.namespacedName(group.substring(PRODUCER_PREFIX.length())));
             }
             RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
             session.mode = ConsumerModeCodec.parse(consumer);
@@ -246,7 +248,7 @@ final class RemotingClientSessions implements RemotingClientState {
             session.update(request, groupSettings, onResult);
             // Update the subscription version numbers only after the filters, so that no pull sees a new version
             // together with the old filter.
-            session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
+            session.versions = new SubscriptionVersions(consumer.getObjectList("subscriptionDataSet"));
         });
         if (settings.isEmpty()) {
             request.respondOk();
@@ -257,7 +259,7 @@ final class RemotingClientSessions implements RemotingClientState {
     static String clientName(RemotingJson body, String field) {
         return body.text(field)
                 .filter(text -> !text.isBlank() && text.length() <= NAME_CHARS_MAX)
-                .orElseThrow(() -> RemotingResponseCode.illegal(
+                .orElseThrow(() -> RemotingResponseCode.invalidRequestError(
                         "the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
     }
 
@@ -270,12 +272,12 @@ final class RemotingClientSessions implements RemotingClientState {
             bytes += group.getValue().getSerializedSize();
         }
         for (Session open : sessions.values()) {
-            if (!open.member.equals(clientName) || !settings.containsKey(open.group)) {
+            if (!open.clientName.equals(clientName) || !settings.containsKey(open.group)) {
                 bytes += open.lastSettings.map(Settings::getSerializedSize).orElse(0);
             }
         }
         if (ids.size() > GROUPS_MAX || bytes > RemotingRequest.TEXT_BYTES_MAX) {
-            throw RemotingResponseCode.illegal("a connection can have at most " + GROUPS_MAX
+            throw RemotingResponseCode.invalidRequestError("a connection can have at most " + GROUPS_MAX
                     + " groups, whose subscriptions have " + RemotingRequest.TEXT_BYTES_MAX
                     + " bytes in total: give some of them another instance name");
         }
@@ -290,13 +292,13 @@ final class RemotingClientSessions implements RemotingClientState {
 
     private static Settings consumerSettings(String group, RemotingJson consumer) {
         Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.resource(group));
-        for (RemotingJson entry : consumer.objects("subscriptionDataSet")) {
+        for (RemotingJson entry : consumer.getObjectList("subscriptionDataSet")) {
             String topic = entry.text("topic").orElse("");
             // The permission for the consumer group covers its retry topic, so that topic needs no authorization.
             if (!RemotingMessageCodec.isRetryTopic(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(RemotingRequest.resource(topic))
-                        .setExpression(expression(filter(entry))));
+                        .setExpression(toFilterExpression(filter(entry))));
             }
         }
         return Settings.newBuilder()
@@ -316,7 +318,7 @@ final class RemotingClientSessions implements RemotingClientState {
         return new RawFilterExpression(type.equals("SQL92"), expression.isBlank() ? "*" : expression);
     }
 
-    static FilterExpression expression(RawFilterExpression filter) {
+    static FilterExpression toFilterExpression(RawFilterExpression filter) {
         return FilterExpression.newBuilder()
                 .setType(filter.sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(filter.text())
@@ -329,24 +331,26 @@ final class RemotingClientSessions implements RemotingClientState {
                 entry.getExpression().getExpression());
     }
 
-    private static Optional<RejectedException> problem(Status status) {
+    private static Optional<RejectedException> rejectionOf(Status status) {
         return status.getCode() == Code.OK
                 ? Optional.empty()
                 : Optional.of(new RejectedException(RemotingResponseCode.of(status), status.getMessage()));
     }
 
     /** Converts a permission error to a heartbeat rejection. Other errors do not fail a heartbeat. */
-    private static Optional<RejectedException> denial(BrokerError error) {
+    private static Optional<RejectedException> permissionRejectionOf(BrokerError error) {
         return Optional.of(new RejectedException(RemotingApiCall.responseCode(error), error.text()))
                 .filter(problem -> problem.code == RemotingResponseCode.NO_PERMISSION);
     }
 
     /** Ends the session of a producer or consumer that the client has shut down. */
     void unregister(RemotingRequest request) {
-        String clientName = request.text("clientID");
+        String clientName = request.stringField("clientID");
         Optional<String> consumer = request.findField("consumerGroup").filter(group -> !group.isEmpty());
-        String group = consumer.or(() -> request.findField("producerGroup").map(RemotingClientSessions::producer))
-                .orElseThrow(() -> RemotingResponseCode.illegal("a consumerGroup or a producerGroup is missing"));
+        String group = consumer.or(
+                        () -> request.findField("producerGroup").map(RemotingClientSessions::producerSessionKey))
+                .orElseThrow(() ->
+                        RemotingResponseCode.invalidRequestError("a consumerGroup or a producerGroup is missing"));
         Optional<Session> left;
         synchronized (this) {
             left = Optional.ofNullable(sessions.remove(clientId(clientName, group)));
@@ -354,11 +358,11 @@ final class RemotingClientSessions implements RemotingClientState {
         memory.release(clientId(clientName, group));
         left.ifPresent(Session::removeProducer);
         // End the session even if the following call, which tells the leader that the client has left, fails.
-        left.ifPresent(session -> request.whenWritten(session::end));
+        left.ifPresent(session -> request.whenResponseWritten(session::end));
         var method = MessagingServiceGrpc.getNotifyClientTerminationMethod();
         var notice =
                 NotifyClientTerminationRequest.newBuilder().setGroup(RemotingRequest.resource(consumer.orElse("")));
-        request.call(method, request.clientId(group), notice.build(), TIMEOUT, response -> {
+        request.callGrpcMethod(method, request.clientId(group), notice.build(), TIMEOUT, response -> {
             left.ifPresent(Session::end);
             request.respondWith(response.getStatus());
         });
@@ -406,7 +410,7 @@ final class RemotingClientSessions implements RemotingClientState {
     }
 
     /** Returns the retry settings that an operator configured for the consumer group. */
-    synchronized Optional<GroupRetrySettings> rules(String group) {
+    synchronized Optional<GroupRetrySettings> retrySettingsOf(String group) {
         return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.retrySettings);
     }
 
@@ -423,7 +427,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Returns this client's filter for the topic, or else the SQL filter of another member at this replica. */
     Optional<RawFilterExpression> filter(RemotingRequest request, String group, String topic) {
-        return subscribedFilter(group, topic).or(() -> clients.filters.find(request.fullName(group), topic));
+        return subscribedFilter(group, topic).or(() -> clients.filters.find(request.namespacedName(group), topic));
     }
 
     static Optional<RawFilterExpression> filter(Subscription subscription, String topic) {
@@ -435,7 +439,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Responds with the IDs of the consumer group members with which this client splits the queues of its topics. */
     static void members(RemotingRequest request) {
-        String group = request.text("consumerGroup");
+        String group = request.stringField("consumerGroup");
         if (of(request).awaitsHeartbeat(group)) {
             // Respond with an error, because a consumer keeps its queues after an error. If it got a member list
             // without its own ID, it would stop reading.
@@ -445,7 +449,7 @@ final class RemotingClientSessions implements RemotingClientState {
         members(
                 request,
                 group,
-                members -> request.respondOk("{\"consumerIdList\":" + RemotingJson.array(members) + '}'));
+                members -> request.respondOk("{\"consumerIdList\":" + RemotingJson.formatStringArray(members) + '}'));
     }
 
     /**
@@ -468,7 +472,7 @@ final class RemotingClientSessions implements RemotingClientState {
     /** The session of one producer or consumer group. */
     private final class Session implements InProcessServerCall.ResponseListener {
 
-        private final String member;
+        private final String clientName;
         private final String group;
         private final String connectionId = UUID.randomUUID().toString();
         private final BroadcastNewQueueTracker addedQueues = new BroadcastNewQueueTracker(clock);
@@ -482,7 +486,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
         // Guarded by this.
         private Optional<InProcessServerCall> telemetry = Optional.empty();
-        private final Set<Consumer<Optional<RejectedException>>> waiters = new HashSet<>();
+        private final Set<Consumer<Optional<RejectedException>>> resultCallbacks = new HashSet<>();
 
         private boolean watchingMembers;
         private Optional<RemotingRequest> watchRequest = Optional.empty();
@@ -493,8 +497,8 @@ final class RemotingClientSessions implements RemotingClientState {
 
         private List<String> members = List.of();
 
-        Session(String member, String group) {
-            this.member = member;
+        Session(String clientName, String group) {
+            this.clientName = clientName;
             this.group = group;
         }
 
@@ -519,7 +523,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 if (!known) {
                     boolean joins = settings.hasSubscription() && !watchingMembers;
                     watchingMembers |= joins;
-                    waiters.add(problem -> {
+                    resultCallbacks.add(problem -> {
                         if (joins) {
                             join(request, problem, onResult);
                         } else if (problem.isEmpty() && settings.hasSubscription()) {
@@ -553,7 +557,7 @@ final class RemotingClientSessions implements RemotingClientState {
             // Only a permission error fails the heartbeat, so treat any other failure as success.
             RemotingRequest request = heartbeat.detachedCopy(reason -> onResult.accept(Optional.empty()));
             WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
-            new RemotingApiCall(request, group, TIMEOUT, error -> onResult.accept(denial(error)))
+            new RemotingApiCall(request, group, TIMEOUT, error -> onResult.accept(permissionRejectionOf(error)))
                     .invoke(BrokerApi::watch, lookup, result -> {
                         recordFilters(request, subscription);
                         onResult.accept(Optional.empty());
@@ -564,7 +568,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private synchronized void recordFilters(RemotingRequest request, Subscription subscription) {
             Optional<Subscription> current = lastSettings.map(Settings::getSubscription);
             if (!ended && current.equals(Optional.of(subscription))) {
-                String full = request.fullName(group);
+                String full = request.namespacedName(group);
                 if (!filterGroupName.equals(Optional.of(full))) {
                     unregisterFilters();
                     filterGroupName = Optional.of(full);
@@ -625,7 +629,7 @@ final class RemotingClientSessions implements RemotingClientState {
             String address = connection.client().address();
             WatchRequest watch = new WatchRequest(
                     group,
-                    member,
+                    clientName,
                     connectionId,
                     known,
                     topics(subscription),
@@ -636,8 +640,8 @@ final class RemotingClientSessions implements RemotingClientState {
                     WATCH_TIMEOUT,
                     "");
             Consumer<BrokerError> onError = error -> {
-                if (denial(error).isPresent()) {
-                    joined.accept(denial(error));
+                if (permissionRejectionOf(error).isPresent()) {
+                    joined.accept(permissionRejectionOf(error));
                     retryWatch(heartbeat, error.text(), RemotingClientSessions::ignoreJoinResult);
                 } else {
                     request.fail(error.text());
@@ -653,19 +657,19 @@ final class RemotingClientSessions implements RemotingClientState {
                         if (!result.members().equals(known)) {
                             triggerRebalance();
                         }
-                        result.resets().forEach(reset -> sendReset(heartbeat, reset));
+                        result.offsetResets().forEach(reset -> sendOffsetReset(heartbeat, reset));
                         watchMembers(heartbeat, RemotingClientSessions::ignoreJoinResult);
                     });
         }
 
         /** Sends an offset reset to the client, which pauses for 10 s and continues at the new offsets. */
-        private void sendReset(RemotingRequest heartbeat, SoughtPlaces reset) {
+        private void sendOffsetReset(RemotingRequest heartbeat, SoughtPlaces reset) {
 
             String topic = Namespaces.stripPrefix(heartbeat.isolatedNamespace(), reset.getTopic());
             Map<Integer, Long> offsets = reset.getOffsetsMap();
             boolean cpp = ClientLanguageCodes.isCpp(heartbeat.frame.language());
             var body = ByteString.copyFromUtf8(
-                    cpp ? adminQueries.offsetList(topic, offsets) : adminQueries.offsetTable(topic, offsets));
+                    cpp ? adminQueries.offsetListJson(topic, offsets) : adminQueries.offsetTableJson(topic, offsets));
             connection.sendOneWay(
                     RESET_OFFSETS_CODE,
                     Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"),
@@ -688,7 +692,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 telemetry = Optional.of(call);
                 openingRequest = Optional.of(request);
             }
-            call.start(request.headers(clientId(group)), InProcessServerCall.NO_DEADLINE);
+            call.start(request.grpcHeaders(clientId(group)), InProcessServerCall.NO_DEADLINE);
             return call;
         }
 
@@ -697,8 +701,8 @@ final class RemotingClientSessions implements RemotingClientState {
             var beat = HeartbeatRequest.newBuilder().setClientType(settings.getClientType());
             beat.setGroup(settings.getSubscription().getGroup());
             var method = MessagingServiceGrpc.getHeartbeatMethod();
-            request.call(method, request.clientId(group), beat.build(), TIMEOUT, response -> {
-                onResult.accept(problem(response.getStatus()));
+            request.callGrpcMethod(method, request.clientId(group), beat.build(), TIMEOUT, response -> {
+                onResult.accept(rejectionOf(response.getStatus()));
             });
         }
 
@@ -712,16 +716,16 @@ final class RemotingClientSessions implements RemotingClientState {
             }
             if (command.hasSettings()) {
                 if (command.getSettings().hasSubscription()) {
-                    retrySettings = rules(command.getSettings().getBackoffPolicy());
+                    retrySettings = retrySettingsOf(command.getSettings().getBackoffPolicy());
                 }
                 completeWaiters(Optional.empty());
             } else if (command.getStatus().getCode() != Code.OK
                     && command.getStatus().getCodeValue() != 0) {
-                completeWaiters(problem(command.getStatus()));
+                completeWaiters(rejectionOf(command.getStatus()));
             }
         }
 
-        private GroupRetrySettings rules(RetryPolicy policy) {
+        private GroupRetrySettings retrySettingsOf(RetryPolicy policy) {
             ClientSettingsPolicy defaults = ClientSettingsPolicy.DEFAULT;
             List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
                     .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
@@ -736,8 +740,8 @@ final class RemotingClientSessions implements RemotingClientState {
         private void completeWaiters(Optional<RejectedException> problem) {
             List<Consumer<Optional<RejectedException>>> all;
             synchronized (this) {
-                all = new ArrayList<>(waiters);
-                waiters.clear();
+                all = new ArrayList<>(resultCallbacks);
+                resultCallbacks.clear();
             }
             all.forEach(consumer -> consumer.accept(problem));
         }
@@ -764,7 +768,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 sendSettings(call, lastSettings.orElseThrow());
                 return;
             }
-            completeWaiters(problem(Statuses.of(
+            completeWaiters(rejectionOf(Statuses.of(
                     Code.HA_NOT_AVAILABLE, "the session ended: " + status.getDescription() + "; try again")));
         }
 

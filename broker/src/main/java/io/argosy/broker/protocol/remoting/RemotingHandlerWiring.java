@@ -41,9 +41,9 @@ public final class RemotingHandlerWiring {
      *
      * @param selfId the ID of this replica
      * @param openTransactions supplies the topics with open transactions, by producer group
-     * @param attempts returns the maximum delivery attempts of a consumer group, given its full name
+     * @param maxAttemptsLookup returns the maximum delivery attempts of a consumer group, given its full name
      * @param adminService the admin service, which checks the permissions of its callers
-     * @param closed the reason why clients are not accepted yet; empty if they are accepted
+     * @param clientRejectionReason the reason why clients are not accepted yet; empty if they are accepted
      */
     public record Dependencies(
             int selfId,
@@ -51,10 +51,10 @@ public final class RemotingHandlerWiring {
             QueueBoundsLookup queueBounds,
             Supplier<Map<String, Set<String>>> openTransactions,
             OffsetIdTopicNumbers topicNumbers,
-            MessageLookupSource finder,
-            ToIntFunction<String> attempts,
+            MessageLookupSource lookupSource,
+            ToIntFunction<String> maxAttemptsLookup,
             Supplier<ServerServiceDefinition> adminService,
-            Supplier<Optional<String>> closed,
+            Supplier<Optional<String>> clientRejectionReason,
             SendAdmission admission,
             HostResolver resolver,
             TopicRegistrationWaiter registrationWaiter) {
@@ -101,7 +101,7 @@ public final class RemotingHandlerWiring {
             Function<RemotingRequest, BrokerApi> api,
             LongSupplier nanoClock) {
         RouteSource routes = server.routes();
-        RemotingAccessControl keys = server.keys();
+        RemotingAccessControl keys = server.accessControl();
         InstantSource clock = server.clock();
         BooleanSupplier isLeader = () -> routes.localGroups().stream()
                 .anyMatch(group -> group.leader().equals(Optional.of(dependencies.selfId)));
@@ -119,10 +119,10 @@ public final class RemotingHandlerWiring {
         RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.admission, clock);
         PullAndOffsetHandler pulling =
                 new PullAndOffsetHandler(dependencies.selfId, routes, ids, dependencies.queueBounds, clock);
-        RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.audit());
+        RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.auditLog());
         MessageSearchHandler searches =
-                new MessageSearchHandler(dependencies.finder, ids, isLeader, keys, audit, clock);
-        AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.attempts, clock);
+                new MessageSearchHandler(dependencies.lookupSource, ids, isLeader, keys, audit, clock);
+        AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.maxAttemptsLookup, clock);
         AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, isLeader, clock);
         AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
         AdminChangeHandler changes = new AdminChangeHandler(queries, isLeader, dependencies.registrationWaiter);
@@ -135,7 +135,7 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.REPLY_SHORT, replies::reply);
         handlers.put(
                 RequestCode.HEARTBEAT,
-                request -> RemotingClientSessions.of(request).heartbeat(request));
+                request -> RemotingClientSessions.of(request).handleHeartbeat(request));
         handlers.put(
                 RequestCode.UNREGISTER,
                 request -> RemotingClientSessions.of(request).unregister(request));
@@ -146,42 +146,47 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.CHECK_FILTER, pulling::checkFilter);
         handlers.put(RequestCode.PULL, pulling::pull);
         handlers.put(RequestCode.SEND_BACK, retries::sendBack);
-        handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::queryCommitted);
+        handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::queryCommittedOffset);
         handlers.put(RequestCode.COMMIT_OFFSET, pulling::commitOffset);
         handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::queryOffsetByTime);
-        handlers.put(RequestCode.GET_MAX_OFFSET, pulling::maxOffset);
-        handlers.put(RequestCode.GET_MIN_OFFSET, pulling::minOffset);
+        handlers.put(RequestCode.GET_MAX_OFFSET, pulling::queryMaxOffset);
+        handlers.put(RequestCode.GET_MIN_OFFSET, pulling::queryMinOffset);
         handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::queryEarliestTime);
         handlers.put(RequestCode.SEARCH_MESSAGES, searches::search);
         handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::findByOffsetId);
-        handlers.put(RequestCode.LIST_TOPICS, queries::topics);
+        handlers.put(RequestCode.LIST_TOPICS, queries::listTopicNames);
         handlers.put(RequestCode.LIST_TOPIC_CONFIGS, queries::listTopicSettings);
         handlers.put(RequestCode.GET_TOPIC_CONFIG, queries::queryTopicSettings);
         handlers.put(RequestCode.LIST_GROUP_CONFIGS, queries::listGroupSettings);
         handlers.put(RequestCode.GET_GROUP_CONFIG, queries::queryGroupSettings);
         handlers.put(RequestCode.GET_TOPIC_OFFSETS, queries::queryTopicOffsets);
-        handlers.put(RequestCode.LIST_GROUPS_OF_TOPIC, queries::groupsOfTopic);
-        handlers.put(RequestCode.LIST_TOPICS_OF_GROUP, queries::topicsOfGroup);
+        handlers.put(RequestCode.LIST_GROUPS_OF_TOPIC, queries::listGroupsOfTopic);
+        handlers.put(RequestCode.LIST_TOPICS_OF_GROUP, queries::listTopicsOfGroup);
         handlers.put(RequestCode.GET_BROKER_CONFIG, figures::queryConfig);
-        handlers.put(RequestCode.GET_BROKER_STATISTICS, figures::replica);
-        handlers.put(RequestCode.GET_GROUP_OFFSETS, figures::progress);
-        handlers.put(RequestCode.GET_RATE, figures::rate);
-        handlers.put(RequestCode.LIST_CONSUMER_CONNECTIONS, seen::consumers);
+        handlers.put(RequestCode.GET_BROKER_STATISTICS, figures::respondWithReplicaStats);
+        handlers.put(RequestCode.GET_GROUP_OFFSETS, figures::queryConsumerProgress);
+        handlers.put(RequestCode.GET_RATE, figures::respondWithMessageRate);
+        handlers.put(RequestCode.LIST_CONSUMER_CONNECTIONS, seen::listConsumers);
         handlers.put(RequestCode.LIST_PRODUCER_CONNECTIONS, seen::listProducers);
-        handlers.put(RequestCode.GET_CONSUMER_STATE, seen::state);
+        handlers.put(RequestCode.GET_CONSUMER_STATE, seen::queryConsumerRunningInfo);
         handlers.put(RequestCode.REDELIVER_MESSAGE, seen::consumeDirectly);
         handlers.put(
                 RequestCode.CREATE_TOPIC,
-                ProducerCreateTopicHandler.withProducerFallback(changes::topic, dependencies.registrationWaiter));
+                ProducerCreateTopicHandler.withProducerFallback(
+                        changes::createOrAlterTopic, dependencies.registrationWaiter));
         handlers.put(RequestCode.DELETE_TOPIC, changes::deleteTopic);
-        handlers.put(RequestCode.CONFIGURE_GROUP, changes::group);
+        handlers.put(RequestCode.CONFIGURE_GROUP, changes::createOrConfigureGroup);
         handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);
         handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
 
         Function<RemotingConnection, RemotingClientState> states = connection -> new RemotingClientSessions(
                 connection, api, dependencies.selfId, routes, clients, queries, clock, nanoClock);
         var broker = new RemotingDispatcher.BrokerExtension(
-                dependencies.brokerGroup, handlers, states, dependencies.adminService, dependencies.closed);
+                dependencies.brokerGroup,
+                handlers,
+                states,
+                dependencies.adminService,
+                dependencies.clientRejectionReason);
         dispatcher = new RemotingDispatcher(server, Optional.of(broker));
     }
 
@@ -191,7 +196,7 @@ public final class RemotingHandlerWiring {
     }
 
     /** Returns the producers that can receive transaction status checks: the given gRPC producers and the remoting ones. */
-    public TransactionCheckStreams producers(TransactionCheckStreams grpcProducers) {
+    public TransactionCheckStreams transactionCheckTargets(TransactionCheckStreams grpcProducers) {
         return new TransactionCheckTargets(grpcProducers, clients, namespaces);
     }
 

@@ -66,14 +66,14 @@ final class RemotingMessageCodec {
     private static final Set<String> DROPPED_PROPERTIES = Set.of(
             RemotingProperties.TAGS,
             RemotingProperties.KEYS,
-            RemotingProperties.ID,
+            RemotingProperties.UNIQUE_MESSAGE_ID,
             RemotingProperties.CLUSTER,
-            RemotingProperties.TRACE,
+            RemotingProperties.TRACE_ENABLED,
             RemotingProperties.REGION,
             "MIN_OFFSET",
             "MAX_OFFSET",
             "CONSUME_START_TIME",
-            RemotingProperties.DELAY,
+            RemotingProperties.DELAY_LEVEL,
             RemotingProperties.DELAY_SECONDS,
             RemotingProperties.DELAY_MILLIS,
             RemotingProperties.DELIVER_MILLIS);
@@ -107,45 +107,46 @@ final class RemotingMessageCodec {
      * @param ordered whether the topic is FIFO, so that each message needs a message group (an ordering key)
      * @throws RemotingResponseCode.RejectedException if the message is invalid
      */
-    static Message store(SentMessage sent, boolean ordered, long nowMillis) {
+    static Message toStoredMessage(SentMessage sent, boolean ordered, long nowMillis) {
         Map<String, String> properties = sent.properties;
-        throwIfViolated(RemotingAttributeRules.size(sent.topic, RemotingProperties.encodedBytes(properties)));
+        throwIfViolated(RemotingAttributeRules.checkSize(sent.topic, RemotingProperties.encodedBytes(properties)));
         rejectProperty(sent, "_SYS_MSG_PRIORITY_", UnsupportedFeatures.PRIORITIES);
         rejectProperty(sent, "__LITE_TOPIC", UnsupportedFeatures.LITE_TOPICS);
         SystemProperties.Builder system = SystemProperties.newBuilder()
-                .setMessageId(properties.getOrDefault(RemotingProperties.ID, sent.id))
+                .setMessageId(properties.getOrDefault(RemotingProperties.UNIQUE_MESSAGE_ID, sent.id))
                 .setBodyEncoding(Encoding.IDENTITY)
                 .setBornTimestamp(timestamp(sent.bornMillis))
                 .setBornHost(sent.bornHost)
                 .setQueueId(sent.queueId);
         String tag = properties.getOrDefault(RemotingProperties.TAGS, "");
         if (!tag.isEmpty()) {
-            throwIfViolated(RemotingAttributeRules.tag(tag));
+            throwIfViolated(RemotingAttributeRules.checkTag(tag));
             system.setTag(tag);
         }
         for (String key : properties.getOrDefault(RemotingProperties.KEYS, "").split(" ", -1)) {
             if (!key.isEmpty()) {
-                throwIfViolated(RemotingAttributeRules.key(key));
+                throwIfViolated(RemotingAttributeRules.checkKey(key));
                 system.addKeys(key);
             }
         }
         Optional<Long> delivery = deliveryMillis(properties, nowMillis);
-        if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCEL_TARGET)) {
+        if (delivery.isPresent() && properties.containsKey(RemotingProperties.DELAYED_MESSAGE_TO_CANCEL)) {
             // Reject RocketMQ's special message that cancels a delayed message. If it were stored as an ordinary
             // message, consumers would receive both the cancellation and the delayed message.
-            throw RemotingResponseCode.illegal("the property " + RemotingProperties.CANCEL_TARGET
-                    + " is not supported; cancel a delayed message with 'argosy timer recall'");
+            throw RemotingResponseCode.invalidRequestError(
+                    "the property " + RemotingProperties.DELAYED_MESSAGE_TO_CANCEL
+                            + " is not supported; cancel a delayed message with 'argosy timer recall'");
         }
         if ((sent.systemFlag & HALF_MESSAGE_FLAG) != 0
                 && delivery.filter(millis -> millis > nowMillis).isPresent()) {
             // Reject a delayed transactional message. RocketMQ 5.3.3 accepts one, but never delivers it.
-            throw RemotingResponseCode.illegal(
+            throw RemotingResponseCode.invalidRequestError(
                     "a transactional message cannot have a timer or a delay level; remove it, or send the delayed"
                             + " message from a consumer of the transactional message");
         }
         String group = ordered ? properties.getOrDefault(RemotingProperties.ORDER_KEY, "") : "";
         if (ordered && group.isEmpty()) {
-            throw RemotingResponseCode.illegal(
+            throw RemotingResponseCode.invalidRequestError(
                     "topic " + sent.topic + " is of type fifo and requires the property " + RemotingProperties.ORDER_KEY
                             + " in each message, which names its message group; topics of type normal do not");
         }
@@ -161,7 +162,7 @@ final class RemotingMessageCodec {
         }
         ByteString body = sent.body;
         if (body.isEmpty()) {
-            throw RemotingResponseCode.illegal("the body is empty");
+            throw RemotingResponseCode.invalidRequestError("the body is empty");
         }
         Message.Builder message = Message.newBuilder()
                 .setTopic(Resource.newBuilder().setName(sent.topic))
@@ -170,7 +171,8 @@ final class RemotingMessageCodec {
         for (Map.Entry<String, String> property : properties.entrySet()) {
             String name = property.getKey();
             String value = property.getValue();
-            if (DROPPED_PROPERTIES.contains(name) || (name.equals(RemotingProperties.WAIT) && value.equals("true"))) {
+            if (DROPPED_PROPERTIES.contains(name)
+                    || (name.equals(RemotingProperties.WAIT_FOR_STORE) && value.equals("true"))) {
                 continue;
             }
             if (MessageAttributeRules.checkProperty(name, value).isEmpty()) {
@@ -189,13 +191,13 @@ final class RemotingMessageCodec {
     /** Rejects a new message that has the property. A consumer must still be able to retry a stored message with it. */
     private static void rejectProperty(SentMessage sent, String name, String reason) {
         if (sent.properties.containsKey(name) && !isRetryTopic(sent.topic) && !ResourceNames.isDlqTopic(sent.topic)) {
-            throw RemotingResponseCode.illegal("the message has the property " + name + ", but " + reason);
+            throw RemotingResponseCode.invalidRequestError("the message has the property " + name + ", but " + reason);
         }
     }
 
     private static void throwIfViolated(Optional<MessageAttributeRules.Violation> rule) {
         rule.ifPresent(broken -> {
-            throw RemotingResponseCode.illegal(broken.reason());
+            throw RemotingResponseCode.invalidRequestError(broken.reason());
         });
     }
 
@@ -211,18 +213,18 @@ final class RemotingMessageCodec {
     }
 
     private static Optional<Long> deliveryMillis(Map<String, String> properties, long nowMillis) {
-        long level = number(properties, RemotingProperties.DELAY);
+        long level = parseLongProperty(properties, RemotingProperties.DELAY_LEVEL);
         if (level > 0) {
             return Optional.of(nowMillis + delayLevelMillis(level));
         }
         if (properties.containsKey(RemotingProperties.DELAY_SECONDS)) {
-            return Optional.of(nowMillis + number(properties, RemotingProperties.DELAY_SECONDS) * 1000);
+            return Optional.of(nowMillis + parseLongProperty(properties, RemotingProperties.DELAY_SECONDS) * 1000);
         }
         if (properties.containsKey(RemotingProperties.DELAY_MILLIS)) {
-            return Optional.of(nowMillis + number(properties, RemotingProperties.DELAY_MILLIS));
+            return Optional.of(nowMillis + parseLongProperty(properties, RemotingProperties.DELAY_MILLIS));
         }
         return properties.containsKey(RemotingProperties.DELIVER_MILLIS)
-                ? Optional.of(number(properties, RemotingProperties.DELIVER_MILLIS))
+                ? Optional.of(parseLongProperty(properties, RemotingProperties.DELIVER_MILLIS))
                 : Optional.empty();
     }
 
@@ -231,12 +233,12 @@ final class RemotingMessageCodec {
         return DELAY_LEVELS[(int) Math.min(DELAY_LEVELS.length, level) - 1] * 1000L;
     }
 
-    private static long number(Map<String, String> properties, String name) {
+    private static long parseLongProperty(Map<String, String> properties, String name) {
         String text = properties.getOrDefault(name, "0");
         try {
             return Long.parseLong(text.strip());
         } catch (NumberFormatException e) {
-            throw RemotingResponseCode.illegal("the property " + name + " is not a number: " + text);
+            throw RemotingResponseCode.invalidRequestError("the property " + name + " is not a number: " + text);
         }
     }
 
@@ -244,7 +246,7 @@ final class RemotingMessageCodec {
     static Map<String, String> properties(Message message, ClassicPart own, String cluster) {
         SystemProperties system = message.getSystemProperties();
         Map<String, String> properties = new LinkedHashMap<>();
-        properties.put(RemotingProperties.ID, system.getMessageId());
+        properties.put(RemotingProperties.UNIQUE_MESSAGE_ID, system.getMessageId());
         if (!system.getTag().isEmpty()) {
             properties.put(RemotingProperties.TAGS, system.getTag());
         }
@@ -255,7 +257,7 @@ final class RemotingMessageCodec {
             properties.put(RemotingProperties.ORDER_KEY, system.getMessageGroup());
         }
         properties.put(RemotingProperties.CLUSTER, cluster);
-        properties.put(RemotingProperties.TRACE, "false");
+        properties.put(RemotingProperties.TRACE_ENABLED, "false");
         properties.putAll(message.getUserPropertiesMap());
         own.getPropertiesList().forEach(property -> properties.put(property.getName(), property.getValue()));
         // Remove the property that marks a transactional message. Otherwise, if an application republished the received
@@ -283,13 +285,13 @@ final class RemotingMessageCodec {
         SystemProperties system = message.getSystemProperties();
         ByteString body = message.getBody();
         byte[] name = topic.getBytes(UTF_8);
-        byte[] text = RemotingProperties.text(properties).getBytes(UTF_8);
+        byte[] text = RemotingProperties.encode(properties).getBytes(UTF_8);
         if (text.length > PROPERTIES_BYTES_MAX) {
             // A gRPC client can send more properties than the remoting format can hold. In that case, drop the user
             // properties and keep those that identify the message.
             Map<String, String> few = new LinkedHashMap<>(properties);
             few.keySet().removeAll(message.getUserPropertiesMap().keySet());
-            text = RemotingProperties.text(few).getBytes(UTF_8);
+            text = RemotingProperties.encode(few).getBytes(UTF_8);
             text = text.length > PROPERTIES_BYTES_MAX ? Arrays.copyOf(text, 0) : text;
         }
         int total = FIXED_BYTES + host.bytes().size() + body.size() + name.length + text.length;
@@ -301,7 +303,7 @@ final class RemotingMessageCodec {
         out.putLong(system.getQueueOffset()).putLong(id.position());
         out.putInt(host.isIpv6() ? systemFlag | STORE_HOST_IPV6 : systemFlag);
         out.putLong(millis(system.getBornTimestamp()));
-        out.putLong(host(system.getBornHost()));
+        out.putLong(packIpv4AndPort(system.getBornHost()));
         out.putLong(millis(system.getStoreTimestamp()));
         host.bytes().copyTo(out);
         out.putInt(own.getReconsumeTimes()).putLong(0);
@@ -333,11 +335,11 @@ final class RemotingMessageCodec {
     /** Encodes a stored message, with all its properties, for delivery to a remoting consumer. */
     static ByteString encode(Message message, String topic, OffsetMessageIds.Id id) {
         ClassicPart own = RemotingMessageProperties.of(message);
-        return encode(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER), 0, own, id);
+        return encode(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER_NAME), 0, own, id);
     }
 
     /** Packs "IPv4:port" into 4 bytes of address and 4 of port. Returns 0 for other text, such as a host name. */
-    private static long host(String host) {
+    private static long packIpv4AndPort(String host) {
         Matcher address = ADDRESS.matcher(host);
         if (!address.matches()) {
             return 0;

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class RemotingMessageIdDecoder {
 
-    private static final int OF_IPV4 = 2 * (4 + 12);
-    private static final int OF_IPV6 = 2 * (16 + 12);
+    private static final int IPV4_ID_CHARS = 2 * (4 + 12);
+    private static final int IPV6_ID_CHARS = 2 * (16 + 12);
     private static final int TIME_CHARS = 8;
     private static final int COUNTER_CHARS = 4;
 
@@ -24,7 +24,7 @@ final class RemotingMessageIdDecoder {
      * The UTC offset of every time zone is a multiple of this duration. Times are compared modulo this value, because
      * the time in a message ID depends on the client's unknown time zone.
      */
-    private static final long ZONE_STEP_MILLIS = TimeUnit.MINUTES.toMillis(15);
+    private static final long TIME_ZONE_STEP_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
     private RemotingMessageIdDecoder() {}
 
@@ -33,7 +33,7 @@ final class RemotingMessageIdDecoder {
      * first attempt to send a message, and keeps the ID for retries.
      */
     static boolean isRecent(String id, long atMillis) {
-        if (id.length() != OF_IPV4 && id.length() != OF_IPV6) {
+        if (id.length() != IPV4_ID_CHARS && id.length() != IPV6_ID_CHARS) {
             return false;
         }
         int end = id.length() - COUNTER_CHARS;
@@ -43,6 +43,6 @@ final class RemotingMessageIdDecoder {
         } catch (NumberFormatException e) {
             return false;
         }
-        return Math.floorMod(atMillis - madeMillis, ZONE_STEP_MILLIS) <= RECENT_MILLIS;
+        return Math.floorMod(atMillis - madeMillis, TIME_ZONE_STEP_MILLIS) <= RECENT_MILLIS;
     }
 }

@@ -50,7 +50,7 @@ public final class RemotingSendAdmission implements SendAdmission {
 
     @Override
     public Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic) {
-        Optional<String> illegalName = ResourceNames.topicProblem(topic);
+        Optional<String> illegalName = ResourceNames.topicNameError(topic);
         if (illegalName.isPresent()) {
             return Optional.of(new BrokerError(ErrorCode.ILLEGAL_TOPIC, illegalName.get()));
         }
@@ -72,7 +72,7 @@ public final class RemotingSendAdmission implements SendAdmission {
      * does this itself, because replies do not pass through the leader.
      */
     @Override
-    public Optional<BrokerError> chargeReply(String user, int bytes) {
+    public Optional<BrokerError> chargeReplyToQuota(String user, int bytes) {
         return quotaOf(user).flatMap(quota -> {
             Optional<BrokerError> rejection = quotaError(quota);
             if (rejection.isEmpty()) {
@@ -83,7 +83,7 @@ public final class RemotingSendAdmission implements SendAdmission {
     }
 
     @Override
-    public List<byte[]> replyKeys() {
+    public List<byte[]> replySigningKeys() {
         return secret.deriveKeys("reply addresses");
     }
 
@@ -98,7 +98,7 @@ public final class RemotingSendAdmission implements SendAdmission {
 
     private Optional<BrokerError> quotaError(UserQuota quota) {
         return quota.exhaustedQuota(TrafficDirection.IN, timers.nanoTime())
-                .filter(usedUp -> usedUp.nanos() > SEND_WAIT_NANOS_MAX)
+                .filter(usedUp -> usedUp.waitNanos() > SEND_WAIT_NANOS_MAX)
                 .map(usedUp -> quota.reject(usedUp.quota()));
     }
 

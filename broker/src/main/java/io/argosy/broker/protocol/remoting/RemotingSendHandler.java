@@ -57,7 +57,7 @@ final class RemotingSendHandler {
             SendAdmission admission,
             InstantSource clock) {
         this.admission = admission;
-        this.replySigner = new ReplyAddressSigner(admission::replyKeys, admission::signsReplyAddresses);
+        this.replySigner = new ReplyAddressSigner(admission::replySigningKeys, admission::signsReplyAddresses);
         this.unpacker = new SendUnpacker(new DecompressionRateLimiter(() -> MILLISECONDS.toNanos(clock.millis())));
         this.clients = clients;
         this.ids = ids;
@@ -70,39 +70,40 @@ final class RemotingSendHandler {
 
     void send(RemotingRequest request) {
 
-        String topic = request.text("topic");
-        String group = request.text("producerGroup");
-        String fullTopic = request.fullName(topic);
-        String clientId = request.clientId(RemotingClientSessions.producer(group));
-        Optional<BrokerError> rejection = admission.sendRejection(request.user, clientId, request.address(), fullTopic);
+        String topic = request.stringField("topic");
+        String group = request.stringField("producerGroup");
+        String fullTopic = request.namespacedName(topic);
+        String clientId = request.clientId(RemotingClientSessions.producerSessionKey(group));
+        Optional<BrokerError> rejection =
+                admission.sendRejection(request.user, clientId, request.clientAddress(), fullTopic);
         if (rejection.isPresent()) {
             RemotingApiCall.rejectLocally(request, rejection.get());
             return;
         }
         clients.recordSend(RemotingClientSessions.of(request));
         boolean batch = RequestCode.SEND_BATCH.matches(request.frame)
-                || request.textOr("batch", "").equals("true");
-        int systemFlag = (int) request.numberOr("sysFlag", 0);
+                || request.stringFieldOr("batch", "").equals("true");
+        int systemFlag = (int) request.longFieldOr("sysFlag", 0);
         long nowMillis = clock.millis();
-        Map<String, String> properties = RemotingProperties.parse(request.textOr("properties", ""));
+        Map<String, String> properties = RemotingProperties.parse(request.stringFieldOr("properties", ""));
         replySigner.sign(request.user, properties);
         RemotingMessageCodec.SentMessage sent = new RemotingMessageCodec.SentMessage(
                 topic,
-                (int) Math.max(0, request.numberOr("queueId", 0)),
+                (int) Math.max(0, request.longFieldOr("queueId", 0)),
                 systemFlag,
-                request.numberOr("bornTimestamp", 0),
-                request.address(),
-                (int) request.numberOr("flag", 0),
-                (int) request.numberOr("reconsumeTimes", 0),
+                request.longFieldOr("bornTimestamp", 0),
+                request.clientAddress(),
+                (int) request.longFieldOr("flag", 0),
+                (int) request.longFieldOr("reconsumeTimes", 0),
                 properties,
-                batch ? request.frame.body() : unpacker.body(request, systemFlag),
-                batch || !properties.containsKey(RemotingProperties.ID)
+                batch ? request.frame.body() : unpacker.uncompressedBody(request, systemFlag),
+                batch || !properties.containsKey(RemotingProperties.UNIQUE_MESSAGE_ID)
                         ? UUID.randomUUID().toString()
                         : "");
         boolean ordered = routes.isFifo(fullTopic);
         SendRequestBuilder messages = new SendRequestBuilder();
         Consumer<RemotingMessageCodec.SentMessage> convert = sentMessage -> {
-            var message = RemotingMessageCodec.store(sentMessage, ordered, nowMillis);
+            var message = RemotingMessageCodec.toStoredMessage(sentMessage, ordered, nowMillis);
             messages.add(
                     admission.signsReplyAddresses()
                             ? withBrokerGroup(message, sentMessage.properties(), routes)
@@ -113,18 +114,18 @@ final class RemotingSendHandler {
         } else {
             convert.accept(sent);
         }
-        long retriesMax = request.numberOr("maxReconsumeTimes", Long.MAX_VALUE);
+        long retriesMax = request.longFieldOr("maxReconsumeTimes", Long.MAX_VALUE);
         if (!batch && sendBackHandler.deadLetterIfExhausted(request, sent, retriesMax, messages.firstMessage())) {
             return;
         }
         SendRequest send = messages.build(
                 (systemFlag & RemotingMessageCodec.HALF_MESSAGE_FLAG) == 0
-                        ? senders.senderIdOf(messages.ids())
-                        : halfMessageSenderId(group, sent, messages.ids()));
+                        ? senders.senderIdOf(messages.messageIds())
+                        : halfMessageSenderId(group, sent, messages.messageIds()));
         // Copy the queue ID, so that the callback holds no reference to the parsed messages. They would otherwise stay
         // in memory without counting toward the memory limit, which covers only the serialized request.
         int sentQueueId = sent.queueId();
-        new RemotingApiCall(request, RemotingClientSessions.producer(group), TIMEOUT)
+        new RemotingApiCall(request, RemotingClientSessions.producerSessionKey(group), TIMEOUT)
                 .invoke(BrokerApi::send, send, result -> respond(request, topic, sentQueueId, result.messages()));
     }
 
@@ -136,8 +137,9 @@ final class RemotingSendHandler {
      */
     private long halfMessageSenderId(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
         return RemotingMessageIdDecoder.isRecent(
-                                half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
-                        && !half.properties().containsKey(RemotingProperties.SENT_BEFORE)
+                                half.properties().getOrDefault(RemotingProperties.UNIQUE_MESSAGE_ID, ""),
+                                half.bornMillis())
+                        && !half.properties().containsKey(RemotingProperties.RESENT_TRANSACTION_MARKER)
                 ? HALF_SENDER_PREFIX | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
                 : senders.senderIdOf(ids);
     }
@@ -155,7 +157,7 @@ final class RemotingSendHandler {
         MessageResult first = results.get(0);
         int queueId = first.queueId() == BrokerApi.UNKNOWN_QUEUE ? sentQueueId : first.queueId();
         Map<String, String> fields = new HashMap<>();
-        var offsetIds = results.stream().map(result -> ids.ofSent(request, topic, queueId, result));
+        var offsetIds = results.stream().map(result -> ids.ofSentMessage(request, topic, queueId, result));
         fields.put("msgId", offsetIds.map(OffsetMessageIds.Id::text).collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
@@ -165,14 +167,16 @@ final class RemotingSendHandler {
                     // For a transactional message, put its internal ID into msgId and its topic ID into queueOffset.
                     // The client
                     // sends both fields back when it commits or rolls back.
-                    fields.put("msgId", ids.ofPending(request, half.ticket()).text());
+                    fields.put(
+                            "msgId",
+                            ids.ofPendingMessage(request, half.ticket()).text());
                     fields.put("queueOffset", Long.toString(half.topicId()));
                 });
         fields.put(
                 "transactionId", ByteString.copyFrom(first.messageId().slice()).toStringUtf8());
         first.recallHandle().ifPresent(handle -> fields.put("recallHandle", handle));
         fields.put(RemotingProperties.REGION, "DefaultRegion");
-        fields.put(RemotingProperties.TRACE, "false");
+        fields.put(RemotingProperties.TRACE_ENABLED, "false");
         request.respondOk(fields);
     }
 }

@@ -33,17 +33,17 @@ final class ReplyAddressSigner {
     private static final String CORRELATION_ID = "CORRELATION_ID";
     private static final int TOKEN_BYTES = 16;
 
-    private final Supplier<List<byte[]>> keys;
+    private final Supplier<List<byte[]>> signingKeys;
     private final BooleanSupplier signingEnabled;
 
     /**
      * Creates the signer.
      *
-     * @param keys the signing keys, oldest first; there are two while the cluster secret is rotated
+     * @param signingKeys the signing keys, oldest first; there are two while the cluster secret is rotated
      * @param signingEnabled whether reply addresses are signed and their signatures are required
      */
-    ReplyAddressSigner(Supplier<List<byte[]>> keys, BooleanSupplier signingEnabled) {
-        this.keys = keys;
+    ReplyAddressSigner(Supplier<List<byte[]>> signingKeys, BooleanSupplier signingEnabled) {
+        this.signingKeys = signingKeys;
         this.signingEnabled = signingEnabled;
     }
 
@@ -57,7 +57,8 @@ final class ReplyAddressSigner {
             // Sign with the oldest key, because some brokers do not have the newer one yet while the cluster secret is
             // rotated.
             String token = signingEnabled.getAsBoolean()
-                    ? "token=" + token(keys.get().get(0), new RemotingClientIdentity(user, client), properties) + ';'
+                    ? "token=" + token(signingKeys.get().get(0), new RemotingClientIdentity(user, client), properties)
+                            + ';'
                     : "";
             properties.put(RemotingProperties.REPLY_TO, USER_PREFIX + user + ';' + token + client);
         }
@@ -71,7 +72,7 @@ final class ReplyAddressSigner {
     RemotingClientIdentity verify(Map<String, String> properties) {
         String address = properties.get(RemotingProperties.REPLY_TO);
         if (address == null) {
-            throw RemotingResponseCode.illegal(
+            throw RemotingResponseCode.invalidRequestError(
                     "the property " + RemotingProperties.REPLY_TO + " does not identify the requesting client");
         }
         Matcher parts = USER_PATTERN.matcher(address);
@@ -83,7 +84,7 @@ final class ReplyAddressSigner {
             return client;
         }
         byte[] given = String.valueOf(parts.group(2)).getBytes(UTF_8);
-        if (keys.get().stream()
+        if (signingKeys.get().stream()
                 .noneMatch(key ->
                         MessageDigest.isEqual(token(key, client, properties).getBytes(UTF_8), given))) {
             throw new RemotingResponseCode.RejectedException(

@@ -33,20 +33,20 @@ final class RequestReplyForwarder {
 
     private final RemotingClientRegistry clients;
     private final SendAdmission admission;
-    private final ReplyAddressSigner addresses;
+    private final ReplyAddressSigner addressSigner;
     private final InstantSource clock;
 
     RequestReplyForwarder(RemotingClientRegistry clients, SendAdmission admission, InstantSource clock) {
         this.clients = clients;
         this.admission = admission;
-        this.addresses = new ReplyAddressSigner(admission::replyKeys, admission::signsReplyAddresses);
+        this.addressSigner = new ReplyAddressSigner(admission::replySigningKeys, admission::signsReplyAddresses);
         this.clock = clock;
     }
 
     void reply(RemotingRequest request) {
         Map<String, String> fields = new HashMap<>(request.fields);
         String properties = fields.getOrDefault("properties", "");
-        RemotingClientIdentity to = addresses.verify(RemotingProperties.parse(properties));
+        RemotingClientIdentity to = addressSigner.verify(RemotingProperties.parse(properties));
         RemotingConnection asker = Optional.ofNullable(clients.sessionsByClient.get(to))
                 .map(client -> client.connection)
                 .orElseThrow(() -> new RemotingResponseCode.RejectedException(
@@ -57,7 +57,7 @@ final class RequestReplyForwarder {
                     "the client " + to.name() + " has not read earlier responses, send again");
         }
         Optional<BrokerError> rejection =
-                admission.chargeReply(request.user, request.frame.body().size() + properties.length());
+                admission.chargeReplyToQuota(request.user, request.frame.body().size() + properties.length());
         if (rejection.isPresent()) {
             RemotingApiCall.rejectLocally(request, rejection.get());
             return;
@@ -65,7 +65,7 @@ final class RequestReplyForwarder {
         // Remove the replying client's credentials. Otherwise the requesting client could replay this frame as the
         // replying user.
         fields.keySet().removeAll(CREDENTIAL_FIELDS);
-        fields.put("bornHost", request.address());
+        fields.put("bornHost", request.clientAddress());
         fields.put("storeHost", "0.0.0.0:0");
         fields.put("storeTimestamp", Long.toString(clock.millis()));
         asker.sendRequest(PUSH_REPLY_CODE, fields, request.frame.body(), response -> {

@@ -20,12 +20,12 @@ final class ResponseDecompressor {
     private static final int BYTES_MAX = ClientListenerFactory.BODY_BYTES_MAX;
 
     private final RemotingRequest request;
-    private final ByteBudget responses;
-    private int bytes;
+    private final ByteBudget responseBudget;
+    private int decompressedBytes;
 
     ResponseDecompressor(RemotingRequest request) {
         this.request = request;
-        this.responses = request.connection.responseMemory();
+        this.responseBudget = request.connection.responseMemory();
     }
 
     /**
@@ -43,8 +43,8 @@ final class ResponseDecompressor {
         if (message.getSystemProperties().getBodyEncoding() != Encoding.GZIP) {
             return Optional.of(message);
         }
-        int left = bytes == 0 ? MessageBodyDecoder.BYTES_MAX : BYTES_MAX - bytes;
-        if (left <= 0 || responses.isFull()) {
+        int left = decompressedBytes == 0 ? MessageBodyDecoder.BYTES_MAX : BYTES_MAX - decompressedBytes;
+        if (left <= 0 || responseBudget.isFull()) {
             return Optional.empty();
         }
         Optional<ByteString> body = MessageBodyDecoder.inflate(message.getBody(), left);
@@ -55,7 +55,7 @@ final class ResponseDecompressor {
         if (size > left) {
             return Optional.empty();
         }
-        bytes += size;
+        decompressedBytes += size;
         request.chargeMemory(size);
         return Optional.of(message.toBuilder().setBody(body.get()).build());
     }

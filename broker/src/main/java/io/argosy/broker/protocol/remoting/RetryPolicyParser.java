@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.server.remoting.RemotingResponseCode.illegal;
+import static io.argosy.server.remoting.RemotingResponseCode.invalidRequestError;
 
 import io.argosy.proto.v1.ConfigureGroupRequest.Delays;
 import io.argosy.server.remoting.RemotingJson;
@@ -21,8 +21,8 @@ final class RetryPolicyParser {
      */
     static Optional<Delays> delays(RemotingJson policy) {
         Delays delays = policy.text("type").filter("EXPONENTIAL"::equals).isPresent()
-                ? exponentialDelays(policy.object("exponentialRetryPolicy"))
-                : customDelays(policy.object("customizedRetryPolicy"));
+                ? exponentialDelays(policy.getObject("exponentialRetryPolicy"))
+                : customDelays(policy.getObject("customizedRetryPolicy"));
         return Optional.of(delays).filter(found -> found.getMillisCount() > 0);
     }
 
@@ -31,7 +31,7 @@ final class RetryPolicyParser {
         if (policy.members().get("next") instanceof List<?> values) {
             for (Object value : values) {
                 if (!(value instanceof Number millis)) {
-                    throw illegal("each retry delay must be a number of milliseconds");
+                    throw invalidRequestError("each retry delay must be a number of milliseconds");
                 }
                 delays.addMillis(millis.longValue());
             }
@@ -40,11 +40,12 @@ final class RetryPolicyParser {
     }
 
     private static Delays exponentialDelays(RemotingJson policy) {
-        long initialMillis = policy.number("initial");
-        long maxMillis = policy.number("max");
-        long multiplier = policy.number("multiplier");
+        long initialMillis = policy.getLong("initial");
+        long maxMillis = policy.getLong("max");
+        long multiplier = policy.getLong("multiplier");
         if (initialMillis < 1 || maxMillis < 1 || multiplier < 1) {
-            throw illegal("an exponential retry policy needs positive values for initial, max and multiplier");
+            throw invalidRequestError(
+                    "an exponential retry policy needs positive values for initial, max and multiplier");
         }
         Delays.Builder delays = Delays.newBuilder();
         for (int retry = 0; retry < DELAYS_MAX; retry++) {

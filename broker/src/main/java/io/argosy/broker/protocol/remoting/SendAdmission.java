@@ -19,13 +19,13 @@ public interface SendAdmission {
     /**
      * Charges a reply (in request-reply messaging) to the quotas of its sender, or returns why the reply is rejected.
      */
-    Optional<BrokerError> chargeReply(String user, int bytes);
+    Optional<BrokerError> chargeReplyToQuota(String user, int bytes);
 
     /**
      * Returns the keys that sign the reply addresses in request messages, oldest first. All brokers of a cluster have
      * the same keys.
      */
-    List<byte[]> replyKeys();
+    List<byte[]> replySigningKeys();
 
     /**
      * Returns whether reply addresses are signed in request-reply messaging. This is false while this broker group may

@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class SendRequestBuilder {
 
-    private final List<String> ids = new ArrayList<>(1);
+    private final List<String> messageIds = new ArrayList<>(1);
     private final List<ByteBuffer> encodedMessages = new ArrayList<>(1);
     private Message firstMessage = Message.getDefaultInstance();
     private long bytes;
@@ -28,22 +28,22 @@ final class SendRequestBuilder {
     void add(Message message) {
         bytes += message.getSerializedSize();
         if (bytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
-            throw RemotingResponseCode.illegal("the messages of the batch have more than "
+            throw RemotingResponseCode.invalidRequestError("the messages of the batch have more than "
                     + ClientListenerFactory.REQUEST_BYTES_MAX + " bytes when stored; send smaller batches");
         }
-        if (ids.isEmpty()) {
+        if (messageIds.isEmpty()) {
             firstMessage = message;
         }
         encodedMessages.add(ByteBuffer.wrap(message.toByteArray()));
-        ids.add(message.getSystemProperties().getMessageId());
+        messageIds.add(message.getSystemProperties().getMessageId());
     }
 
     Message firstMessage() {
         return firstMessage;
     }
 
-    List<String> ids() {
-        return ids;
+    List<String> messageIds() {
+        return messageIds;
     }
 
     /**

@@ -30,14 +30,14 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
     /**
      * The number of bytes that are skipped at the start of each message in a batch: its size and two unused numbers.
      */
-    private static final int SKIPPED_BYTES = 3 * Integer.BYTES;
+    private static final int SKIPPED_HEADER_BYTES = 3 * Integer.BYTES;
 
     /**
      * Returns the uncompressed body of a single message.
      *
      * @throws RemotingResponseCode.RejectedException if the body is corrupt or too large, or the sender has exceeded its limit
      */
-    ByteString body(RemotingRequest request, int systemFlag) {
+    ByteString uncompressedBody(RemotingRequest request, int systemFlag) {
         if ((systemFlag & BodyDecompressor.COMPRESSED_FLAG) == 0) {
             return request.frame.body();
         }
@@ -49,11 +49,11 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
             // Charge the maximum body size to the sender's decompression rate limit, because decompression may have
             // failed only at the last byte.
             chargeDecompression(request, bytesMax);
-            throw RemotingResponseCode.illegal("the body cannot be decompressed: " + e.getMessage());
+            throw RemotingResponseCode.invalidRequestError("the body cannot be decompressed: " + e.getMessage());
         }
         chargeDecompression(request, Math.min(body.size(), bytesMax));
         if (body.size() > ClientListenerFactory.BODY_BYTES_MAX) {
-            throw RemotingResponseCode.illegal(
+            throw RemotingResponseCode.invalidRequestError(
                     "the uncompressed body is larger than " + ClientListenerFactory.BODY_BYTES_MAX + " bytes");
         }
         if (body.size() > bytesMax) {
@@ -70,7 +70,7 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
      *     has exceeded its decompression rate limit
      */
     void split(RemotingRequest request, SentMessage batch, Consumer<SentMessage> messages) {
-        int count = count(batch.body().asReadOnlyByteBuffer());
+        int count = countMessages(batch.body().asReadOnlyByteBuffer());
         long costBytes = (long) count * MESSAGE_COST_BYTES;
         if (costBytes > allowedBytes(request)) {
             throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT);
@@ -78,7 +78,7 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
         chargeDecompression(request, costBytes);
         ByteBuffer in = batch.body().asReadOnlyByteBuffer();
         for (int i = 0; i < count; i++) {
-            skip(in, SKIPPED_BYTES);
+            skip(in, SKIPPED_HEADER_BYTES);
             int flag = in.getInt();
             ByteString body = ByteString.copyFrom(in, in.getInt());
             byte[] properties = new byte[in.getShort()];
@@ -97,23 +97,23 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
         }
     }
 
-    private static int count(ByteBuffer in) {
+    private static int countMessages(ByteBuffer in) {
         int count = 0;
         try {
             for (; in.hasRemaining() && count < ClientListenerFactory.MESSAGES_MAX; count++) {
-                skip(in, SKIPPED_BYTES + Integer.BYTES);
+                skip(in, SKIPPED_HEADER_BYTES + Integer.BYTES);
                 skip(in, in.getInt());
                 skip(in, in.getShort());
             }
         } catch (BufferUnderflowException e) {
-            throw RemotingResponseCode.illegal("the batch ends early");
+            throw RemotingResponseCode.invalidRequestError("the batch ends early");
         }
         if (count == 0) {
-            throw RemotingResponseCode.illegal("the batch has no message");
+            throw RemotingResponseCode.invalidRequestError("the batch has no message");
         }
         if (in.hasRemaining()) {
-            throw RemotingResponseCode.illegal("the batch has more than " + ClientListenerFactory.MESSAGES_MAX
-                    + " messages; send smaller batches");
+            throw RemotingResponseCode.invalidRequestError("the batch has more than "
+                    + ClientListenerFactory.MESSAGES_MAX + " messages; send smaller batches");
         }
         return count;
     }

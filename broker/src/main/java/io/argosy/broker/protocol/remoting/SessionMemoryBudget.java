@@ -27,13 +27,13 @@ final class SessionMemoryBudget {
     private static final int SUBSCRIPTION_BYTES = 256;
 
     /** An upper bound on the ratio of a string's size in memory to its serialized size. */
-    private static final int TEXT_FACTOR = 2;
+    private static final int STRING_MEMORY_FACTOR = 2;
 
     /**
      * The estimated number of in-memory copies of a client ID. There are several, because the headers of each open call
      * contain one.
      */
-    private static final int ID_COPIES = 4;
+    private static final int CLIENT_ID_COPIES = 4;
 
     /** The bytes that are charged for each session, by its client ID. */
     private final Map<String, Long> bytesByClientId = new HashMap<>();
@@ -65,8 +65,8 @@ final class SessionMemoryBudget {
 
     private static long sizeBytes(String id, Settings settings) {
         return GROUP_BYTES
-                + (long) ID_COPIES * id.length()
-                + (long) TEXT_FACTOR * settings.getSerializedSize()
+                + (long) CLIENT_ID_COPIES * id.length()
+                + (long) STRING_MEMORY_FACTOR * settings.getSerializedSize()
                 + (long) SUBSCRIPTION_BYTES * settings.getSubscription().getSubscriptionsCount();
     }
 

@@ -45,7 +45,7 @@ final class SubscriptionVersions {
         return entry.text("subVersion")
                 .filter(text -> text.matches("\\d{1,18}"))
                 .map(Long::parseLong)
-                .orElseGet(() -> entry.number("subVersion"));
+                .orElseGet(() -> entry.getLong("subVersion"));
     }
 
     synchronized boolean isOutdated(String topic, long pullVersion) {
@@ -85,7 +85,7 @@ final class SubscriptionVersions {
             return List.of();
         }
         try {
-            return RemotingJson.parse(response.body().toStringUtf8()).objects("subscriptionSet");
+            return RemotingJson.parse(response.body().toStringUtf8()).getObjectList("subscriptionSet");
         } catch (IllegalArgumentException notJson) {
             return List.of();
         }

@@ -39,7 +39,7 @@ final class TransactionCheckSender {
             String id = message.getSystemProperties().getMessageId();
             OffsetMessageIds.Id offsetId = ids.forTransactionCheck(producer, half.ticket());
             Map<String, String> properties =
-                    RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER);
+                    RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER_NAME);
             properties.put(RemotingProperties.HALF_MESSAGE, "true");
             Map<String, String> fields = new HashMap<>();
             fields.put("topic", topic);

@@ -27,7 +27,7 @@ record TransactionCheckTargets(
     /**
      * The prefix of the producer ID that stands for a whole remoting producer group. No gRPC client ID has this prefix.
      */
-    private static final String GROUP = "remoting producers of ";
+    private static final String PRODUCER_GROUP_ID_PREFIX = "remoting producers of ";
 
     /**
      * Returns the full name of the producer group that sent a transactional message; empty if the sender was not a
@@ -62,13 +62,13 @@ record TransactionCheckTargets(
 
     @Override
     public boolean mayReceiveCheck(String producer, String user) {
-        return producer.startsWith(GROUP) || grpcStreams.mayReceiveCheck(producer, user);
+        return producer.startsWith(PRODUCER_GROUP_ID_PREFIX) || grpcStreams.mayReceiveCheck(producer, user);
     }
 
     @Override
     public List<String> producersOf(String topic) {
         List<String> producers = new ArrayList<>(grpcStreams.producersOf(topic));
-        remoting.producersOf(topic).forEach(group -> producers.add(GROUP + group));
+        remoting.producersOf(topic).forEach(group -> producers.add(PRODUCER_GROUP_ID_PREFIX + group));
         return producers;
     }
 
@@ -79,10 +79,10 @@ record TransactionCheckTargets(
                 namespaces.get(),
                 topic,
                 command.getRecoverOrphanedTransactionCommand().getMessage());
-        if (!producer.startsWith(GROUP)) {
+        if (!producer.startsWith(PRODUCER_GROUP_ID_PREFIX)) {
             return group.isEmpty() ? grpcStreams.offer(producer, user, command, needs) : OfferResult.GONE;
         }
-        return producer.equals(GROUP + group)
+        return producer.equals(PRODUCER_GROUP_ID_PREFIX + group)
                 ? remoting.sendTransactionCheck(group, topic, user, command.getRecoverOrphanedTransactionCommand())
                 : OfferResult.GONE;
     }

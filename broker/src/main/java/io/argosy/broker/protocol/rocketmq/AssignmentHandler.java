@@ -13,7 +13,7 @@ import java.util.BitSet;
 
 /** Translates the gRPC method {@code ShareQueues} to {@link QueueAssignmentApi}. */
 public record AssignmentHandler(QueueAssignmentApi assignments)
-        implements LeaderRpcHandler.OfRequest<ShareQueuesRequest> {
+        implements LeaderRpcHandler.ParsedRequestHandler<ShareQueuesRequest> {
 
     @Override
     public void handle(CallContext context, ShareQueuesRequest request, ResponseSink sink) {

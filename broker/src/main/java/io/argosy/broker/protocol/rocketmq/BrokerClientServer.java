@@ -63,14 +63,14 @@ public final class BrokerClientServer implements AutoCloseable {
 
     private final ClientCallRouter router;
     private final BrokerGroupForwarder forwarder;
-    private final DrainForwardedProducers drainedProducers;
+    private final DrainForwardedProducers forwardedProducers;
     private final Optional<RemotingHandlerWiring> remoting;
     private final RelayService relayService;
     private final ClientLivenessReporter reports;
     private final TransactionCheckPoller checkPoller;
-    private final LeaderlessPortCloser listener;
+    private final LeaderlessPortCloser portCloser;
     private final TelemetryStreamHandler telemetry;
-    private final TransactionCheckDispatcher statusChecks;
+    private final TransactionCheckDispatcher transactionCheckDispatcher;
     private final PeerChannels relayChannels;
     private final Map<ReplicaId, RelayConnection> relayConnections = new ConcurrentHashMap<>();
     private final BrokerServices services;
@@ -80,23 +80,23 @@ public final class BrokerClientServer implements AutoCloseable {
      * The settings of the client port, and the handlers and protocols that it serves.
      *
      * @param listenAddress the address of the client port
-     * @param leaderCalls the methods by bare name, such as {@code SendMessage}; other methods are rejected as
+     * @param leaderMethodsByName the methods by bare name, such as {@code SendMessage}; other methods are rejected as
      *     UNSUPPORTED
-     * @param othersMayLead whether the other replicas are enough to elect a leader
+     * @param othersCanElectLeader whether the other replicas are enough to elect a leader
      * @param remoting the dependencies of the remoting protocol; empty if it is disabled
      * @param protocols the other protocols on the client port
      */
     public record Dependencies(
             InetSocketAddress listenAddress,
             ClientPortTls tls,
-            Map<String, LeaderOnlyRpcMethod> leaderCalls,
+            Map<String, LeaderOnlyRpcMethod> leaderMethodsByName,
             RelayLimits limits,
             StartupCatchUpStatus catchUp,
-            BooleanSupplier othersMayLead,
+            BooleanSupplier othersCanElectLeader,
             Optional<RemotingHandlerWiring.Dependencies> remoting,
             List<ClientProtocol> protocols) {
         public Dependencies {
-            leaderCalls = Map.copyOf(leaderCalls);
+            leaderMethodsByName = Map.copyOf(leaderMethodsByName);
             protocols = List.copyOf(protocols);
         }
     }
@@ -104,7 +104,7 @@ public final class BrokerClientServer implements AutoCloseable {
     public BrokerClientServer(BrokerServices services, Dependencies dependencies) {
         this.services = services;
         this.dependencies = dependencies;
-        this.relayChannels = services.prover().channels(RELAY_FRAME_BYTES_MAX);
+        this.relayChannels = services.prover().newPeerChannels(RELAY_FRAME_BYTES_MAX);
         MonotonicScheduler timers = services.timers();
         DelayedActionScheduler scheduler = (delay, action) -> timers.schedule(delay.toNanos(), action);
         var rejections = new ClientRejectionCache(
@@ -122,12 +122,12 @@ public final class BrokerClientServer implements AutoCloseable {
         router = new ClientCallRouter(services, dependencies, localCalls, newClients, this::relayConnection);
         reports = new ClientLivenessReporter(services, this::relayConnection, this::connectedReplicas);
         forwarder = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
-        drainedProducers = new DrainForwardedProducers(services.clock());
-        ClientGrpcServiceFactory calls =
-                new ClientGrpcServiceFactory(this::admit, services.namespaces(), services.clock(), timers::nanoTime);
+        forwardedProducers = new DrainForwardedProducers(services.clock());
+        ClientGrpcServiceFactory calls = new ClientGrpcServiceFactory(
+                this::authenticateCall, services.namespaces(), services.clock(), timers::nanoTime);
         ServerServiceDefinition messaging = calls.messagingService(
                 new RelayedTransactionVerifier(
-                        new CrossGroupCallRouter(services.routes(), forwarder, drainedProducers, router)),
+                        new CrossGroupCallRouter(services.routes(), forwarder, forwardedProducers, router)),
                 telemetry);
         ServerServiceDefinition own = calls.service(new CallsGrpc.CallsImplBase() {}, router);
 
@@ -144,26 +144,31 @@ public final class BrokerClientServer implements AutoCloseable {
                         broker,
                         request -> new ForwardingBrokerApi(request, timers::nanoTime),
                         timers::nanoTime));
-        statusChecks = new TransactionCheckDispatcher(
-                remoting.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
-        relayService = new RelayService(services, dependencies.leaderCalls(), rejections, statusChecks);
-        checkPoller = new TransactionCheckPoller(services.leadership(), statusChecks, this::relayConnection, timers);
-        listener = new LeaderlessPortCloser(
+        transactionCheckDispatcher = new TransactionCheckDispatcher(
+                remoting.map(remoting -> remoting.transactionCheckTargets(telemetry))
+                        .orElse(telemetry),
+                timers);
+        relayService =
+                new RelayService(services, dependencies.leaderMethodsByName(), rejections, transactionCheckDispatcher);
+        checkPoller = new TransactionCheckPoller(
+                services.leadership(), transactionCheckDispatcher, this::relayConnection, timers);
+        portCloser = new LeaderlessPortCloser(
                 dependencies.listenAddress(),
-                address -> server(address, remoting.map(RemotingHandlerWiring::dispatcher), List.of(messaging, own)),
+                address ->
+                        createServer(address, remoting.map(RemotingHandlerWiring::dispatcher), List.of(messaging, own)),
                 services.leadership(),
                 dependencies.catchUp(),
-                dependencies.othersMayLead(),
-                dependencies.limits().leaderlessMax(),
+                dependencies.othersCanElectLeader(),
+                dependencies.limits().leaderlessTimeMax(),
                 () -> {
                     router.onPortClosed();
-                    telemetry.completeAll();
+                    telemetry.completeAllStreams();
                     dependencies.protocols().forEach(ClientProtocol::endStreams);
                 },
                 timers);
     }
 
-    private HeaderAuthResult admit(ClientRpcMethod method, ClientHeaders headers) {
+    private HeaderAuthResult authenticateCall(ClientRpcMethod method, ClientHeaders headers) {
         ClientAuthorizer authorizer = services.authorizer();
         AuthenticationResult identity =
                 dependencies.remoting().isPresent() && RelayedTransactionVerifier.isRelayed(method, headers)
@@ -173,7 +178,7 @@ public final class BrokerClientServer implements AutoCloseable {
         return new HeaderAuthResult(identity, rejection.isPresent(), rejection);
     }
 
-    private Server server(
+    private Server createServer(
             InetSocketAddress address, Optional<NonGrpcProtocol> remoting, List<ServerServiceDefinition> calls) {
         StreamAdmissionInterceptor guard = new StreamAdmissionInterceptor(services.authorizer());
         NettyServerBuilder builder = ClientListenerFactory.builder(
@@ -181,7 +186,8 @@ public final class BrokerClientServer implements AutoCloseable {
                 .intercept(new ArrivalTimeInterceptor(services.clock()))
                 .intercept(new GroupUuidInterceptor(this::localGroupUuid))
                 .addServices(calls)
-                .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(services.routes())));
+                .addService(ClientListenerFactory.withUnauthenticatedRequestLimits(
+                        new DescribeClusterService(services.routes())));
         dependencies
                 .protocols()
                 .forEach(service -> builder.addService(
@@ -194,7 +200,7 @@ public final class BrokerClientServer implements AutoCloseable {
         return services.routes().localGroups().stream()
                 .filter(group -> group.name().equals(name))
                 .flatMap(group -> group.groupUuid().stream())
-                .map(DescribeClusterService::bytes)
+                .map(DescribeClusterService::uuidToBytes)
                 .findFirst();
     }
 
@@ -204,12 +210,12 @@ public final class BrokerClientServer implements AutoCloseable {
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
-                .filter(id -> services.peers().apply(id).isPresent())
+                .filter(id -> services.peerAddressLookup().apply(id).isPresent())
                 .toList();
     }
 
-    public DrainForwardedProducers drainedProducers() {
-        return drainedProducers;
+    public DrainForwardedProducers forwardedProducers() {
+        return forwardedProducers;
     }
 
     /** Describes the connected remoting producers, unless a load balancer chooses their replica instead of the routes. */
@@ -221,12 +227,12 @@ public final class BrokerClientServer implements AutoCloseable {
     }
 
     private RelayConnection relayConnection(ReplicaId id) {
-        return relayConnections.computeIfAbsent(id, this::connect);
+        return relayConnections.computeIfAbsent(id, this::openRelayConnection);
     }
 
     /** Creates the link to a replica. The channel connects lazily, on its first call. */
-    private RelayConnection connect(ReplicaId id) {
-        InetSocketAddress address = services.peers()
+    private RelayConnection openRelayConnection(ReplicaId id) {
+        InetSocketAddress address = services.peerAddressLookup()
                 .apply(id)
                 .orElseThrow(() -> new IllegalStateException("no peer address for replica " + id));
         return new RelayConnection(relayChannels, address);
@@ -247,8 +253,8 @@ public final class BrokerClientServer implements AutoCloseable {
         return telemetry;
     }
 
-    public TransactionCheckDispatcher statusChecks() {
-        return statusChecks;
+    public TransactionCheckDispatcher transactionCheckDispatcher() {
+        return transactionCheckDispatcher;
     }
 
     /**
@@ -257,41 +263,41 @@ public final class BrokerClientServer implements AutoCloseable {
      * @throws IOException if the client port cannot be bound
      */
     public void start() throws IOException {
-        listener.start();
+        portCloser.start();
         reports.start();
         checkPoller.start();
     }
 
     /** Returns the bound port, which the system chooses if the configured port is 0. */
     public int port() {
-        return listener.port();
+        return portCloser.port();
     }
 
     public boolean isOpen() {
-        return listener.isOpen();
+        return portCloser.isOpen();
     }
 
     /** Returns the total size of the client calls that are buffered until a leader is available. */
-    public long heldBytes() {
-        return router.heldBytes().usedBytes();
+    public long bytesWaitingForLeader() {
+        return router.waitingCallBudget().usedBytes();
     }
 
     /** Closes the client port, as the first step of a graceful shutdown. In-flight calls may finish. */
     public void closeListener() {
-        listener.close();
+        portCloser.close();
         dependencies.protocols().forEach(ClientProtocol::shutDown);
     }
 
     /** Waits at most the given time for in-flight calls, as the second step of a graceful shutdown. */
     public void awaitDrained(Duration timeout) throws InterruptedException {
-        listener.awaitDrained(timeout);
+        portCloser.awaitDrained(timeout);
     }
 
     @Override
     public void close() {
         reports.stop();
         checkPoller.stop();
-        listener.closeNow();
+        portCloser.closeNow();
         relayChannels.close();
         forwarder.close();
     }

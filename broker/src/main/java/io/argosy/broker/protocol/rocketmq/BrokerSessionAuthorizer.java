@@ -28,21 +28,21 @@ record BrokerSessionAuthorizer(
     }
 
     @Override
-    public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
+    public Optional<Status> authorizationError(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
         return authorizer
-                .problem(headers, connection.address(), claim)
-                .or(() -> clientIdLimiter.problem(
+                .authorizationError(headers, connection.address(), claim)
+                .or(() -> clientIdLimiter.checkLimits(
                         ClientKey.of(identify(headers), headers.clientId()), connection, headers.forwarded()))
                 .map(ErrorStatusMapper::of);
     }
 
     @Override
-    public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
-        return authorizer.routeProblem(headers, connection.address(), topic).map(ErrorStatusMapper::of);
+    public Optional<Status> routeAuthorizationError(ClientHeaders headers, ClientConnection connection, String topic) {
+        return authorizer.routeLookupError(headers, connection.address(), topic).map(ErrorStatusMapper::of);
     }
 
     @Override
-    public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
+    public Optional<Status> connectionAuthorizationError(ClientHeaders headers, ClientConnection connection) {
         return quotas.of(() -> identify(headers))
                 .filter(quota -> !quota.admitsConnection(connection))
                 .map(quota -> ErrorStatusMapper.of(quota.reject(Quota.CONNECTIONS)));

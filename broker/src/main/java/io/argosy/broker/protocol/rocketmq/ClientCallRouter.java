@@ -30,38 +30,39 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
 
     private final BrokerServices services;
     private final BrokerClientServer.Dependencies dependencies;
-    private final RouteAndHeartbeatHandler localCalls;
+    private final RouteAndHeartbeatHandler localCallHandler;
     private final ClientIdCountLimiter clientIdLimiter;
-    private final Function<ReplicaId, RelayConnection> links;
-    private final ByteBudget heldBytes;
+    private final Function<ReplicaId, RelayConnection> relayConnections;
+    private final ByteBudget waitingCallBudget;
     private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> dispatchers = new ConcurrentHashMap<>();
 
     ClientCallRouter(
             BrokerServices services,
             BrokerClientServer.Dependencies dependencies,
-            RouteAndHeartbeatHandler localCalls,
+            RouteAndHeartbeatHandler localCallHandler,
             ClientIdCountLimiter clientIdLimiter,
-            Function<ReplicaId, RelayConnection> links) {
+            Function<ReplicaId, RelayConnection> relayConnections) {
         this.services = services;
         this.dependencies = dependencies;
-        this.localCalls = localCalls;
+        this.localCallHandler = localCallHandler;
         this.clientIdLimiter = clientIdLimiter;
-        this.links = links;
-        this.heldBytes = new ByteBudget(dependencies.limits().heldBytesMax(), 0);
+        this.relayConnections = relayConnections;
+        this.waitingCallBudget = new ByteBudget(dependencies.limits().waitingCallBytesMax(), 0);
         leadership()
-                .onChange(() -> timers().schedule(0, () -> dispatchers.values().forEach(LeaderCallDispatcher::drain)));
+                .onChange(() -> timers().schedule(
+                                0, () -> dispatchers.values().forEach(LeaderCallDispatcher::dispatchQueuedCalls)));
     }
 
     @Override
     public void accept(IncomingCall call) {
         AuthenticationResult identity = call.identity();
         String client = ClientKey.of(identity, call.headers().clientId());
-        if (localCalls.tryHandle(call)) {
+        if (localCallHandler.tryHandle(call)) {
             trackConsumer(call, identity, client);
             return;
         }
         LeaderOnlyRpcMethod method =
-                dependencies.leaderCalls().get(call.method().bareName());
+                dependencies.leaderMethodsByName().get(call.method().bareName());
         if (method == null) {
             call.reject(Code.UNSUPPORTED, call.method().bareName() + " is not supported by this version");
             return;
@@ -70,10 +71,10 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         // Normally a client is validated only on its first call on a connection. An anonymous client that is denied
         // access is validated on every call. It may share its connection with clients that have passed validation,
         // because a name server forwards the calls of all its clients over one connection.
-        if (identity.isRemoteDenied() || !services.clients().touchIfConnected(client, connection)) {
+        if (identity.isRemoteAccessDenied() || !services.clients().touchIfConnected(client, connection)) {
             Optional<BrokerError> problem = services.authorizer()
                     .identityError(identity)
-                    .or(() -> clientIdLimiter.problem(
+                    .or(() -> clientIdLimiter.checkLimits(
                             client, connection, call.headers().forwarded()));
             if (problem.isPresent()) {
                 call.reject(
@@ -138,7 +139,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     }
 
     RelayStream relayTo(ReplicaId leader, LeaderCallDispatcher dispatcher) {
-        return new RelayStream(leader, dispatcher, links.apply(leader), timers());
+        return new RelayStream(leader, dispatcher, relayConnections.apply(leader), timers());
     }
 
     LeadershipView leadership() {
@@ -157,7 +158,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         return dependencies.limits();
     }
 
-    ByteBudget heldBytes() {
-        return heldBytes;
+    ByteBudget waitingCallBudget() {
+        return waitingCallBudget;
     }
 }

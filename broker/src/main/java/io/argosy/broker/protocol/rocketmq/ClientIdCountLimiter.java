@@ -65,7 +65,7 @@ final class ClientIdCountLimiter {
      * @param ofServer whether the connection comes from another server, which forwards the calls of many clients
      * @return the error if the client is not admitted
      */
-    Optional<BrokerError> problem(String client, ClientConnection connection, boolean ofServer) {
+    Optional<BrokerError> checkLimits(String client, ClientConnection connection, boolean ofServer) {
         Set<String> all = clientsOn(connection);
         if (all.contains(client)) {
             return Optional.empty();

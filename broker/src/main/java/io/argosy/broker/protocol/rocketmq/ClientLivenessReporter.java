@@ -32,23 +32,25 @@ final class ClientLivenessReporter {
 
     private final LeadershipView leadership;
     private final ClientRegistry clients;
-    private final Function<ReplicaId, RelayConnection> links;
+    private final Function<ReplicaId, RelayConnection> relayConnections;
     private final MonotonicScheduler timers;
     private final Supplier<List<ReplicaId>> replicas;
 
     /** The term and leader to which the last report was sent; empty if that report failed. */
-    private volatile Optional<View> lastReportView = Optional.empty();
+    private volatile Optional<View> leadershipAtLastReport = Optional.empty();
 
-    private volatile boolean inFlight;
+    private volatile boolean reportInFlight;
     private volatile boolean stopped;
     private boolean wasLeader;
 
     ClientLivenessReporter(
-            BrokerServices services, Function<ReplicaId, RelayConnection> links, Supplier<List<ReplicaId>> replicas) {
+            BrokerServices services,
+            Function<ReplicaId, RelayConnection> relayConnections,
+            Supplier<List<ReplicaId>> replicas) {
         this.leadership = services.leadership();
         this.clients = services.clients();
         this.timers = services.timers();
-        this.links = links;
+        this.relayConnections = relayConnections;
         this.replicas = replicas;
     }
 
@@ -73,27 +75,28 @@ final class ClientLivenessReporter {
         if (view.isLeader()) {
             for (ReplicaId peer : replicas.get()) {
                 if (!view.leader().equals(Optional.of(peer))) {
-                    links.apply(peer).keepAuthenticated();
+                    relayConnections.apply(peer).keepAuthenticated();
                 }
             }
-        } else if (view.leader().isPresent() && !inFlight) {
+        } else if (view.leader().isPresent() && !reportInFlight) {
             report(view, view.leader().get());
         }
         timers.schedule(PERIOD_NANOS, this::tick);
     }
 
     private void report(View view, ReplicaId leader) {
-        boolean everything = !lastReportView.equals(Optional.of(view));
+        boolean everything = !leadershipAtLastReport.equals(Optional.of(view));
         // Ask the leader not to include transaction status checks in its response, because finding them would delay the
         // response. A separate poll fetches the checks.
         ClientReport report =
-                clients.report(everything).toBuilder().setTellsAsked(true).build();
+                clients.buildReport(everything).toBuilder().setTellsAsked(true).build();
         if (report.getSeenCount() == 0 && report.getGoneCount() == 0) {
             return;
         }
-        inFlight = true;
-        CompletableFuture<ClientReportAck> unused = links.apply(leader)
-                .report(report)
+        reportInFlight = true;
+        CompletableFuture<ClientReportAck> unused = relayConnections
+                .apply(leader)
+                .sendClientReport(report)
                 .whenComplete((ack, failure) -> {
                     boolean arrived = failure == null && !ack.getNotLeader();
                     if (!arrived) {
@@ -103,8 +106,8 @@ final class ClientLivenessReporter {
                                 report.getSeenCount(),
                                 failure);
                     }
-                    lastReportView = arrived ? Optional.of(view) : Optional.empty();
-                    inFlight = false;
+                    leadershipAtLastReport = arrived ? Optional.of(view) : Optional.empty();
+                    reportInFlight = false;
                 });
     }
 }

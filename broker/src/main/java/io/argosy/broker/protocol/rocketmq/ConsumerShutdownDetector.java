@@ -21,18 +21,18 @@ final class ConsumerShutdownDetector {
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 
     private final MonotonicScheduler timers;
-    private final Consumer<String> endReceives;
+    private final Consumer<String> endLongPolls;
 
     /** The time of each active consumer's last assignment query, by client key. Guarded by this. */
     private final Map<String, Long> lastQueryNanos = new HashMap<>(2);
 
     /**
-     * @param endReceives ends the open receive calls of the given consumer; called on the timer thread when that
+     * @param endLongPolls ends the open receive calls of the given consumer; called on the timer thread when that
      *     consumer has stopped querying its queue assignment
      */
-    ConsumerShutdownDetector(MonotonicScheduler timers, Consumer<String> endReceives) {
+    ConsumerShutdownDetector(MonotonicScheduler timers, Consumer<String> endLongPolls) {
         this.timers = timers;
-        this.endReceives = endReceives;
+        this.endLongPolls = endLongPolls;
     }
 
     /** Records that the consumer has queried its queue assignment, which shows that it is not shutting down. */
@@ -60,7 +60,7 @@ final class ConsumerShutdownDetector {
         if (leftNanos > 0) {
             scheduleCheck(leftNanos, client);
         } else {
-            endReceives.accept(client);
+            endLongPolls.accept(client);
         }
     }
 }

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 record CrossGroupCallRouter(
         RouteSource routes,
         BrokerGroupForwarder forwarder,
-        DrainForwardedProducers drainedProducers,
+        DrainForwardedProducers forwardedProducers,
         Consumer<IncomingCall> localHandler)
         implements Consumer<IncomingCall> {
 
@@ -55,7 +55,7 @@ record CrossGroupCallRouter(
                 : Optional.empty();
         if (group.isPresent()) {
             if (call.headers().clientIdProblem().isEmpty()) {
-                drainedProducers.onForwarded(call.headers().clientId());
+                forwardedProducers.onForwarded(call.headers().clientId());
             }
             forwarder.forwardAndWait(call, group.get(), () -> localHandler.accept(call));
         } else {
@@ -79,7 +79,7 @@ record CrossGroupCallRouter(
      */
     static Optional<BrokerGroup> fallbackGroup(RouteSource routes, String topic, String clientId) {
         List<TopicQueues> places = routes.placements(topic);
-        if (places.stream().anyMatch(place -> place.group().draining() && !place.isReplaceable())) {
+        if (places.stream().anyMatch(place -> place.group().draining() && !place.canRedirectSends())) {
             return Optional.empty();
         }
         List<BrokerGroup> groups = places.stream()

@@ -39,8 +39,8 @@ public abstract class DelegatingResponseSink implements ResponseSink {
     }
 
     @Override
-    public boolean cancelled() {
-        return sink.cancelled();
+    public boolean isCancelled() {
+        return sink.isCancelled();
     }
 
     @Override

@@ -75,10 +75,10 @@ import java.util.function.LongSupplier;
  *
  * <p>If a call gets no response, because of a timeout or a closed connection, the remoting request fails directly.
  *
- * @param origin the remoting request, whose connection and user the calls are attributed to
+ * @param originalRequest the remoting request, whose connection and user the calls are attributed to
  * @param nanoClock the clock of the calls' deadlines
  */
-public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock) implements BrokerApi {
+public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier nanoClock) implements BrokerApi {
 
     /**
      * The number of an extra protobuf field that replicas add to gRPC messages on behalf of remoting clients. In a send
@@ -99,7 +99,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
         UnknownFieldSet fields = remotingField(Field.newBuilder().addFixed64(request.senderId()))
                 .addField(SendMessageRequest.MESSAGES_FIELD_NUMBER, messages.build())
                 .build();
-        origin.call(
+        originalRequest.callGrpcMethod(
                 MessagingServiceGrpc.getSendMessageMethod(),
                 context.clientId(),
                 fields,
@@ -116,7 +116,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                     entry.getUnknownFields().getField(REMOTING_FIELD).getVarintList();
             results.add(new MessageResult(
                     entry.getMessageIdBytes().asReadOnlyByteBuffer(),
-                    ErrorStatusMapper.error(entry.getStatus()),
+                    ErrorStatusMapper.toBrokerError(entry.getStatus()),
                     location.isEmpty() ? UNKNOWN_QUEUE : location.get(0).intValue(),
                     entry.getOffset(),
                     location.size() < 2
@@ -134,7 +134,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     public void pull(CallContext context, PullRequest request, Completion<PullResult> completion) {
         PullMessageRequest.Builder pull = PullMessageRequest.newBuilder()
                 .setGroup(resource(request.group()))
-                .setMessageQueue(queue(request.queue()))
+                .setMessageQueue(toMessageQueue(request.queue()))
                 .setOffset(request.offset())
                 .setBatchSize(request.messagesMax())
                 .setUnknownFields(remotingMarker(request.mode() == PullMode.REMOTING_CONSUMER));
@@ -142,13 +142,14 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .setType(request.filter().sql() ? FilterType.SQL : FilterType.TAG)
                 .setExpression(request.filter().text());
         pull.setLongPollingTimeout(toProto(request.waitMax()));
-        origin.callStreaming(getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
-            try {
-                completion.complete(toPullResult(request, responses));
-            } catch (IOException e) {
-                throw new IllegalStateException("the leader's response to a pull cannot be parsed", e);
-            }
-        });
+        originalRequest.callStreaming(
+                getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
+                    try {
+                        completion.complete(toPullResult(request, responses));
+                    } catch (IOException e) {
+                        throw new IllegalStateException("the leader's response to a pull cannot be parsed", e);
+                    }
+                });
     }
 
     /**
@@ -172,7 +173,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 default -> {}
             }
         }
-        return new PullResult(messages, nextOffset, ErrorStatusMapper.error(status));
+        return new PullResult(messages, nextOffset, ErrorStatusMapper.toBrokerError(status));
     }
 
     /** Reads the offset and the store time from the system properties of a message, and skips all other fields. */
@@ -208,7 +209,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     public void commit(CallContext context, GroupQueue queue, long offset, Completion<EmptyResult> completion) {
         UpdateOffsetRequest update = UpdateOffsetRequest.newBuilder()
                 .setGroup(resource(queue.group()))
-                .setMessageQueue(queue(queue.queue()))
+                .setMessageQueue(toMessageQueue(queue.queue()))
                 .setOffset(offset)
                 .setUnknownFields(remotingMarker(queue.remoting()))
                 .build();
@@ -219,7 +220,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     public void fetchCommitted(CallContext context, GroupQueue queue, Completion<Long> completion) {
         GetOffsetRequest get = GetOffsetRequest.newBuilder()
                 .setGroup(resource(queue.group()))
-                .setMessageQueue(queue(queue.queue()))
+                .setMessageQueue(toMessageQueue(queue.queue()))
                 .setUnknownFields(remotingMarker(queue.remoting()))
                 .build();
         call(context, MessagingServiceGrpc.getGetOffsetMethod(), get, completion, reply -> reply.getOffset());
@@ -228,7 +229,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     @Override
     public void findOffset(CallContext context, OffsetQuery query, Completion<Long> completion) {
         QueryOffsetRequest.Builder find = QueryOffsetRequest.newBuilder()
-                .setMessageQueue(queue(query.queue()))
+                .setMessageQueue(toMessageQueue(query.queue()))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.valueOf(query.position().name()));
         query.timestampMillis().ifPresent(millis -> find.setTimestamp(toProto(Instant.ofEpochMilli(millis))));
         call(context, getQueryOffsetMethod(), find.build(), completion, reply -> reply.getOffset());
@@ -247,7 +248,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .setReplicaId(request.replicaId())
                 .setAddress(request.address())
                 .setWaitMillis((int) request.waitMax().toMillis())
-                .setChangedConnection(request.changedConnection());
+                .setChangedConnection(request.resubscribedConnectionId());
         if (!request.member().isEmpty()) {
             watch.setMode(request.mode());
         }
@@ -306,7 +307,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
             MessageLite request,
             Completion<R> completion,
             Function<A, R> decoder) {
-        origin.call(method, context.clientId(), request, timeout(context), response -> {
+        originalRequest.callGrpcMethod(method, context.clientId(), request, timeout(context), response -> {
             Object status = response.getField(response.getDescriptorForType().findFieldByName("status"));
             completeWithStatus(completion, (Status) status, decoder.apply(response));
         });
@@ -317,10 +318,10 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     }
 
     private static <R> void completeWithStatus(Completion<R> completion, Status status, R result) {
-        ErrorStatusMapper.error(status).ifPresentOrElse(completion::reject, () -> completion.complete(result));
+        ErrorStatusMapper.toBrokerError(status).ifPresentOrElse(completion::reject, () -> completion.complete(result));
     }
 
-    private static MessageQueue queue(QueueName queue) {
+    private static MessageQueue toMessageQueue(QueueName queue) {
         return MessageQueue.newBuilder()
                 .setTopic(resource(queue.topic()))
                 .setId(queue.queueId())

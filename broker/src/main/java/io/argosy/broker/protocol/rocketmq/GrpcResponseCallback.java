@@ -26,7 +26,7 @@ final class GrpcResponseCallback<R> extends DelegatingResponseSink implements Co
     @Override
     public boolean completeUnlessCancelled(R result) {
         List<ByteString> responses = encoder.apply(result);
-        if (cancelled()) {
+        if (isCancelled()) {
             return false;
         }
         send(responses);

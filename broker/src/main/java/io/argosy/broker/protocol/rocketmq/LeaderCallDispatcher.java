@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * last. If this replica is the leader, a call runs locally. Otherwise it is forwarded to the leader over a gRPC stream.
  * While there is no leader, calls wait in a queue.
  *
- * <p>Only {@link #drain} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextStep} chooses, one at
+ * <p>Only {@link #dispatchQueuedCalls} dispatches calls: a {@link SerialRunner} runs the steps that {@link #nextStep} chooses, one at
  * a time. A call that must be retried (not leader, broken connection, leader change) returns to its original position
  * in the queue. Calls arrive, complete and are cancelled on different network threads, and each change is only a few
  * field writes. The class therefore uses a lock instead of an owner thread.
@@ -38,13 +38,13 @@ final class LeaderCallDispatcher {
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> queuedCalls = new TreeMap<>();
     /** The newly queued calls, whose memory is not reserved yet. May include calls that have left the queue. */
-    private final List<RoutedCall> notHeldYet = new ArrayList<>();
+    private final List<RoutedCall> callsWithoutReservedMemory = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
     private final Set<RoutedCall> localCalls = new LinkedHashSet<>();
     /** All unanswered receive calls, whether waiting or dispatched. */
-    private final Set<RoutedCall> receives = new LinkedHashSet<>();
+    private final Set<RoutedCall> receiveCalls = new LinkedHashSet<>();
     /** The receive calls whose long poll must end now. */
-    private final List<RoutedCall> receivesToEnd = new ArrayList<>();
+    private final List<RoutedCall> receiveCallsToEnd = new ArrayList<>();
 
     private final ConsumerShutdownDetector shutdownDetector;
 
@@ -56,7 +56,7 @@ final class LeaderCallDispatcher {
     private boolean redirecting;
 
     /** The term and leader at the last retry. Dispatching pauses until they change or the backoff ends. */
-    private View backoffView = View.NONE;
+    private View leadershipAtBackoff = View.NONE;
 
     private long pauseEndNanos;
     private long backoffNanos;
@@ -78,17 +78,17 @@ final class LeaderCallDispatcher {
             }
             routed = new RoutedCall(call, identity, method, nextSequence++, router.nanoTime());
             queuedCalls.put(routed.sequence, routed);
-            notHeldYet.add(routed);
+            callsWithoutReservedMemory.add(routed);
             if (routed.isReceive()) {
-                receives.add(routed);
+                receiveCalls.add(routed);
             }
         }
         call.onCancel(() -> abandon(routed, true));
-        drain();
+        dispatchQueuedCalls();
     }
 
     /** Dispatches all calls that can be dispatched now. Call this after any change that may allow a dispatch. */
-    void drain() {
+    void dispatchQueuedCalls() {
         runner.run();
     }
 
@@ -97,7 +97,7 @@ final class LeaderCallDispatcher {
         synchronized (this) {
             redirecting = true;
         }
-        drain();
+        dispatchQueuedCalls();
     }
 
     /** Closes the relay stream after the client connection has ended. gRPC has already cancelled the calls. */
@@ -120,10 +120,10 @@ final class LeaderCallDispatcher {
             return retry;
         }
         if (queuedCalls.isEmpty() || closed) {
-            notHeldYet.clear();
+            callsWithoutReservedMemory.clear();
             return Optional.empty();
         }
-        boolean paused = view.equals(backoffView) && router.nanoTime() - pauseEndNanos < 0;
+        boolean paused = view.equals(leadershipAtBackoff) && router.nanoTime() - pauseEndNanos < 0;
         if (!paused && view.isLeader()) {
             return Optional.of(dispatchLocally());
         }
@@ -138,11 +138,11 @@ final class LeaderCallDispatcher {
             }
         }
         boolean mustReject = redirecting && !view.isLeader() && view.leader().isEmpty();
-        return mustReject ? Optional.of(rejectWaiting()) : holdForLeader();
+        return mustReject ? Optional.of(rejectWaitingCalls()) : startLeaderWaits();
     }
 
     private Runnable dispatchLocally() {
-        RoutedCall routed = takeFirst();
+        RoutedCall routed = takeFirstQueuedCall();
         Attempt attempt = new Attempt(routed);
         LocalResponseSink sink = new LocalResponseSink(this, attempt);
         attempt.local = sink;
@@ -165,7 +165,7 @@ final class LeaderCallDispatcher {
     }
 
     private Runnable dispatchTo(RelayStream stream) {
-        RoutedCall routed = takeFirst();
+        RoutedCall routed = takeFirstQueuedCall();
         if (routed.isFetch() && routed.call.responseMemory().isFull()) {
             markDone(routed);
             return routed::rejectMemoryFull;
@@ -179,7 +179,7 @@ final class LeaderCallDispatcher {
      * Removes and returns the next call to dispatch. That is the oldest one, except that receives and pulls go last. A
      * new leader must get the acknowledgements first, or it would redeliver the acknowledged messages.
      */
-    private RoutedCall takeFirst() {
+    private RoutedCall takeFirstQueuedCall() {
         RoutedCall routed = queuedCalls.firstEntry().getValue();
         if (routed.isFetch() && queuedCalls.size() > 1) {
             routed = queuedCalls.values().stream()
@@ -194,7 +194,7 @@ final class LeaderCallDispatcher {
     }
 
     /** Rejects all waiting calls, so that the client retries them at another replica. */
-    private Runnable rejectWaiting() {
+    private Runnable rejectWaitingCalls() {
         List<RoutedCall> rejected = List.copyOf(queuedCalls.values());
         queuedCalls.clear();
         rejected.forEach(this::markDone);
@@ -202,29 +202,32 @@ final class LeaderCallDispatcher {
     }
 
     /** Starts the timeout and reserves the memory of each call that must wait. Rejects those that do not fit. */
-    private Optional<Runnable> holdForLeader() {
+    private Optional<Runnable> startLeaderWaits() {
         List<RoutedCall> rejected = new ArrayList<>();
-        for (RoutedCall routed : notHeldYet) {
+        for (RoutedCall routed : callsWithoutReservedMemory) {
             if (routed.state != State.WAITING || routed.memoryReserved) {
                 continue;
             }
-            if (!router.heldBytes().forUser(routed.context.identity().user()).tryReserve(routed.sizeBytes())) {
+            if (!router.waitingCallBudget()
+                    .forUser(routed.context.identity().user())
+                    .tryReserve(routed.sizeBytes())) {
                 queuedCalls.remove(routed.sequence);
                 markDone(routed);
                 rejected.add(routed);
                 continue;
             }
             routed.memoryReserved = true;
-            routed.delayed = true;
+            routed.retriedOrWaitedForLeader = true;
             long nowNanos = router.nanoTime();
             if (!routed.leaderWaitStarted) {
                 routed.leaderWaitStarted = true;
-                routed.holdUntilNanos = routed.waitDeadlineNanos(nowNanos, router.limits());
+                routed.leaderWaitDeadlineNanos = routed.waitDeadlineNanos(nowNanos, router.limits());
             }
             routed.leaderWaitTimer = router.timers()
-                    .schedule(Math.max(0, routed.holdUntilNanos - nowNanos), () -> onLeaderWaitTimeout(routed));
+                    .schedule(
+                            Math.max(0, routed.leaderWaitDeadlineNanos - nowNanos), () -> onLeaderWaitTimeout(routed));
         }
-        notHeldYet.clear();
+        callsWithoutReservedMemory.clear();
         if (rejected.isEmpty()) {
             return Optional.empty();
         }
@@ -240,7 +243,7 @@ final class LeaderCallDispatcher {
     private void endLeaderWait(RoutedCall routed) {
         if (routed.memoryReserved) {
             routed.memoryReserved = false;
-            router.heldBytes().forUser(routed.context.identity().user()).release(routed.sizeBytes());
+            router.waitingCallBudget().forUser(routed.context.identity().user()).release(routed.sizeBytes());
         }
         if (routed.leaderWaitTimer != null) {
             routed.leaderWaitTimer.cancel();
@@ -250,7 +253,7 @@ final class LeaderCallDispatcher {
 
     private void onLeaderWaitTimeout(RoutedCall routed) {
         synchronized (this) {
-            if (routed.state != State.WAITING || router.nanoTime() - routed.holdUntilNanos < 0) {
+            if (routed.state != State.WAITING || router.nanoTime() - routed.leaderWaitDeadlineNanos < 0) {
                 return;
             }
             queuedCalls.remove(routed.sequence);
@@ -297,14 +300,14 @@ final class LeaderCallDispatcher {
         routed.attempt = null;
         localCalls.remove(routed);
         routed.state = State.WAITING;
-        routed.delayed = true;
+        routed.retriedOrWaitedForLeader = true;
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
             // The call had reached a leader, so restart its timeout for waiting until a leader is available.
             routed.leaderWaitStarted = false;
         }
         queuedCalls.put(routed.sequence, routed);
-        notHeldYet.add(routed);
+        callsWithoutReservedMemory.add(routed);
     }
 
     /** Records that a response begins. Returns false if it must be dropped because the call ended or was retried. */
@@ -337,7 +340,7 @@ final class LeaderCallDispatcher {
             requeue(attempt, outcomeUnknown);
             backOff();
         }
-        drain();
+        dispatchQueuedCalls();
     }
 
     /** Handles the end of a relay stream: retries unanswered calls, and completes partly answered ones. */
@@ -362,7 +365,7 @@ final class LeaderCallDispatcher {
         }
         // Complete the partly answered calls normally, so that the client keeps the messages it has already received.
         partlyAnswered.forEach(attempt -> attempt.routed.call.complete());
-        drain();
+        dispatchQueuedCalls();
     }
 
     /** Pauses dispatching, to avoid a busy loop while calls keep failing. A leadership change ends the pause. */
@@ -371,8 +374,8 @@ final class LeaderCallDispatcher {
         long minNanos = router.limits().backoffMin().toNanos();
         long maxNanos = router.limits().backoffMax().toNanos();
         long nowNanos = router.nanoTime();
-        if (!view.equals(backoffView)) {
-            backoffView = view;
+        if (!view.equals(leadershipAtBackoff)) {
+            leadershipAtBackoff = view;
             backoffNanos = minNanos;
         } else if (nowNanos - pauseEndNanos >= 0) {
             boolean quietSince = nowNanos - pauseEndNanos > maxNanos;
@@ -381,19 +384,19 @@ final class LeaderCallDispatcher {
             return;
         }
         pauseEndNanos = nowNanos + backoffNanos;
-        router.timers().schedule(backoffNanos, this::drain);
+        router.timers().schedule(backoffNanos, this::dispatchQueuedCalls);
     }
 
     /** Ends the client's long polls early, so that the leader responds with the messages it has now. */
     private void endLongPollsEarly(String client) {
         synchronized (this) {
-            for (RoutedCall receive : receives) {
-                if (receive.context.client().equals(client) && receive.isRetriable()) {
-                    receivesToEnd.add(receive);
+            for (RoutedCall receive : receiveCalls) {
+                if (receive.context.uniqueClientKey().equals(client) && receive.isRetriable()) {
+                    receiveCallsToEnd.add(receive);
                 }
             }
         }
-        drain();
+        dispatchQueuedCalls();
     }
 
     /**
@@ -404,17 +407,17 @@ final class LeaderCallDispatcher {
      * recognizes the retry by its attempt ID and sends them again.
      */
     private Optional<Runnable> retryWithoutLongPoll() {
-        List<Attempt> left = new ArrayList<>(receivesToEnd.size());
-        for (RoutedCall receive : receivesToEnd) {
+        List<Attempt> left = new ArrayList<>(receiveCallsToEnd.size());
+        for (RoutedCall receive : receiveCallsToEnd) {
             Attempt attempt = receive.attempt;
-            receive.waitsNoLonger = true;
-            receive.delayed = true;
+            receive.longPollEndedEarly = true;
+            receive.retriedOrWaitedForLeader = true;
             if (attempt != null && !receive.responding) {
                 requeue(attempt, false);
                 left.add(attempt);
             }
         }
-        receivesToEnd.clear();
+        receiveCallsToEnd.clear();
         RelayStream stream = relay;
         return left.isEmpty()
                 ? Optional.empty()
@@ -425,8 +428,8 @@ final class LeaderCallDispatcher {
     void endReceives(String client) {
         List<RoutedCall> open;
         synchronized (this) {
-            open = receives.stream()
-                    .filter(receive -> receive.context.client().equals(client))
+            open = receiveCalls.stream()
+                    .filter(receive -> receive.context.uniqueClientKey().equals(client))
                     .toList();
         }
         for (RoutedCall receive : open) {
@@ -472,7 +475,7 @@ final class LeaderCallDispatcher {
         routed.state = State.DONE;
         routed.attempt = null;
         localCalls.remove(routed);
-        receives.remove(routed);
+        receiveCalls.remove(routed);
         endLeaderWait(routed);
     }
 

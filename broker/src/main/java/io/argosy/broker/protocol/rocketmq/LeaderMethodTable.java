@@ -27,7 +27,7 @@ import java.util.Map;
  */
 public final class LeaderMethodTable {
 
-    private final Map<String, LeaderOnlyRpcMethod> rows = new HashMap<>();
+    private final Map<String, LeaderOnlyRpcMethod> methodsByName = new HashMap<>();
 
     private LeaderMethodTable() {}
 
@@ -38,20 +38,21 @@ public final class LeaderMethodTable {
         RemotingRpcMethods.register(calls, api);
 
         DeliveredMessageEncoder encoder = new DeliveredMessageEncoder(brokerGroup);
-        LeaseHandlers leases = new LeaseHandlers(api.leases(), encoder, clock);
-        calls.row(MessagingServiceGrpc.getReceiveMessageMethod(), leases::receive, MessageFlow.OUT, NO_MESSAGE);
-        calls.row(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);
-        calls.row(CallsGrpc.getRenewLeasesMethod(), leases::renew);
-        calls.row(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
-        calls.row(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
+        LeaseHandlers leases = new LeaseHandlers(api.receiveAndAck(), encoder, clock);
+        calls.addMethod(MessagingServiceGrpc.getReceiveMessageMethod(), leases::receive, MessageFlow.OUT, NO_MESSAGE);
+        calls.addMethod(MessagingServiceGrpc.getAckMessageMethod(), leases::ack);
+        calls.addMethod(CallsGrpc.getRenewLeasesMethod(), leases::renew);
+        calls.addMethod(MessagingServiceGrpc.getChangeInvisibleDurationMethod(), leases::changeInvisibleDuration);
+        calls.addMethod(MessagingServiceGrpc.getForwardMessageToDeadLetterQueueMethod(), leases::deadLetter);
 
         PullHandlers pulls = new PullHandlers(api.pulls(), api.offsets(), encoder);
-        calls.row(MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, MessageFlow.OUT, NoLeaderResponse.REPEAT);
-        calls.row(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
-        calls.row(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);
-        calls.row(MessagingServiceGrpc.getQueryOffsetMethod(), pulls::queryOffset);
-        calls.row(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(api.assignments()));
-        return Map.copyOf(calls.rows);
+        calls.addMethod(
+                MessagingServiceGrpc.getPullMessageMethod(), pulls::pull, MessageFlow.OUT, NoLeaderResponse.REPEAT);
+        calls.addMethod(MessagingServiceGrpc.getUpdateOffsetMethod(), pulls::updateOffset);
+        calls.addMethod(MessagingServiceGrpc.getGetOffsetMethod(), pulls::getOffset);
+        calls.addMethod(MessagingServiceGrpc.getQueryOffsetMethod(), pulls::queryOffset);
+        calls.addMethod(CallsGrpc.getShareQueuesMethod(), new AssignmentHandler(api.assignments()));
+        return Map.copyOf(calls.methodsByName);
     }
 
     /** Returns the same methods, with the users' rate quotas applied. */
@@ -60,8 +61,8 @@ public final class LeaderMethodTable {
         return RpcQuotaThrottler.of(methods, services.quotas(), services.timers(), services.throttledBytesMax());
     }
 
-    <Q> void row(MethodDescriptor<Q, ?> method, LeaderRpcHandler.OfRequest<Q> responses) {
-        row(method, responses, MessageFlow.NONE, NoLeaderResponse.REPEAT);
+    <Q> void addMethod(MethodDescriptor<Q, ?> method, LeaderRpcHandler.ParsedRequestHandler<Q> responses) {
+        addMethod(method, responses, MessageFlow.NONE, NoLeaderResponse.REPEAT);
     }
 
     void addRawMethod(
@@ -69,19 +70,19 @@ public final class LeaderMethodTable {
             LeaderRpcHandler responses,
             MessageFlow messages,
             NoLeaderResponse withoutLeader) {
-        rows.put(
+        methodsByName.put(
                 String.valueOf(method.getBareMethodName()),
                 new LeaderOnlyRpcMethod(responses, messages, withoutLeader));
     }
 
     @SuppressWarnings("unchecked") // The marshaller's prototype has the request type Q.
-    <Q> void row(
+    <Q> void addMethod(
             MethodDescriptor<Q, ?> method,
-            LeaderRpcHandler.OfRequest<Q> responses,
+            LeaderRpcHandler.ParsedRequestHandler<Q> responses,
             MessageFlow messages,
             NoLeaderResponse withoutLeader) {
         Object request = ((PrototypeMarshaller<Q>) method.getRequestMarshaller()).getMessagePrototype();
         Parser<Q> parser = (Parser<Q>) ((MessageLite) request).getParserForType();
-        addRawMethod(method, LeaderRpcHandler.parsing(parser, responses), messages, withoutLeader);
+        addRawMethod(method, LeaderRpcHandler.withRequestParser(parser, responses), messages, withoutLeader);
     }
 }

@@ -27,7 +27,7 @@ public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages
     public enum NoLeaderResponse {
         REPEAT,
         /** An error that makes RocketMQ clients retry the send. */
-        SEND_AGAIN,
+        RETRY_SEND,
         /** The response of a long poll that found no message. */
         NO_MESSAGE
     }

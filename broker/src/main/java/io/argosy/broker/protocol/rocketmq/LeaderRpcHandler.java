@@ -18,11 +18,11 @@ public interface LeaderRpcHandler {
 
     /** A handler that takes a parsed request. A {@link BrokerError} that it throws becomes the response. */
     @FunctionalInterface
-    interface OfRequest<Q> {
+    interface ParsedRequestHandler<Q> {
         void handle(CallContext context, Q request, ResponseSink sink);
     }
 
-    static <Q> LeaderRpcHandler parsing(Parser<Q> parser, OfRequest<Q> call) {
+    static <Q> LeaderRpcHandler withRequestParser(Parser<Q> parser, ParsedRequestHandler<Q> call) {
         return (context, bytes, sink) -> {
             try {
                 call.handle(context, parser.parseFrom(bytes), sink);

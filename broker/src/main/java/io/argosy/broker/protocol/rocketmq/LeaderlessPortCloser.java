@@ -47,8 +47,8 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     private final Function<InetSocketAddress, Server> servers;
     private final LeadershipView leadership;
     private final StartupCatchUpStatus catchUp;
-    private final BooleanSupplier othersMayLead;
-    private final Duration leaderlessMax;
+    private final BooleanSupplier othersCanElectLeader;
+    private final Duration leaderlessTimeMax;
     private final Runnable endStreams;
     private final MonotonicScheduler timers;
 
@@ -63,7 +63,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     /**
      * @param servers builds an unstarted server for an address; a server can be started only once
-     * @param othersMayLead whether the other replicas are enough to elect a leader
+     * @param othersCanElectLeader whether the other replicas are enough to elect a leader
      * @param endStreams ends the long-lived streams when the port closes
      */
     LeaderlessPortCloser(
@@ -71,16 +71,16 @@ public final class LeaderlessPortCloser implements AutoCloseable {
             Function<InetSocketAddress, Server> servers,
             LeadershipView leadership,
             StartupCatchUpStatus catchUp,
-            BooleanSupplier othersMayLead,
-            Duration leaderlessMax,
+            BooleanSupplier othersCanElectLeader,
+            Duration leaderlessTimeMax,
             Runnable endStreams,
             MonotonicScheduler timers) {
         this.address = address;
         this.servers = servers;
         this.leadership = leadership;
         this.catchUp = catchUp;
-        this.othersMayLead = othersMayLead;
-        this.leaderlessMax = leaderlessMax;
+        this.othersCanElectLeader = othersCanElectLeader;
+        this.leaderlessTimeMax = leaderlessTimeMax;
         this.endStreams = endStreams;
         this.timers = timers;
     }
@@ -163,8 +163,9 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         }
         // If this replica was the leader of the current term and has stepped down, it cannot reach a majority. Had
         // another replica been elected instead, the term would have changed.
-        boolean lostTheOthers = termAsLeader.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
-        Duration timeout = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessMax;
+        boolean lostTheOthers =
+                termAsLeader.equals(OptionalLong.of(view.term())) && othersCanElectLeader.getAsBoolean();
+        Duration timeout = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessTimeMax;
         long leftNanos = leaderlessSinceNanos.getAsLong() + timeout.toNanos() - nowNanos;
         if (leftNanos > 0) {
             scheduleCheck(leftNanos);

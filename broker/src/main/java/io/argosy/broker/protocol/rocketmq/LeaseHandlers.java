@@ -38,7 +38,7 @@ import java.util.BitSet;
 import java.util.List;
 
 /** Translates the gRPC methods of push and simple consumers to {@link ReceiveAndAckApi}. */
-public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder encoder, InstantSource clock) {
+public record LeaseHandlers(ReceiveAndAckApi receiveAndAckApi, DeliveredMessageEncoder encoder, InstantSource clock) {
 
     /** The user agent of the Node.js client, which sends retry delays in seconds as if they were milliseconds. */
     private static final String NODEJS_USER_AGENT = "grpc-node-js";
@@ -47,19 +47,20 @@ public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder enc
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
-        int limit = PushBatchSizePolicy.isRequested(request) ? MESSAGES_MAX : ReceiveAndPullFieldCodec.BATCH_MAX;
+        int limit =
+                PushBatchSizePolicy.isLargeBatchRequested(request) ? MESSAGES_MAX : ReceiveAndPullFieldCodec.BATCH_MAX;
         LeaseMode push = LeaseRenewalTerms.hasRenewalFlag(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         ReceiveRequest decoded = new ReceiveRequest(
-                source(request.getGroup(), request.getMessageQueue().getTopic()),
-                ReceiveAndPullFieldCodec.selector(request.getFilterExpression()),
+                toGroupTopic(request.getGroup(), request.getMessageQueue().getTopic()),
+                ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
                 ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, limit),
                 ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 request.getAutoRenew() ? push : LeaseMode.TIMED,
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 request.getAttemptId());
         // Clients expect this order: status, messages, delivery timestamp.
-        leases.receive(context, decoded, sink.streaming(messages -> {
-            List<ByteString> responses = ReceiveAndPullFieldCodec.responses(RECEIVE_OK, messages, encoder);
+        receiveAndAckApi.receive(context, decoded, sink.streaming(messages -> {
+            List<ByteString> responses = ReceiveAndPullFieldCodec.encodeResponses(RECEIVE_OK, messages, encoder);
             Timestamp now = ProtoTimes.toProto(Instant.ofEpochMilli(clock.millis()));
             responses.add(ReceiveMessageResponse.newBuilder()
                     .setDeliveryTimestamp(now)
@@ -73,8 +74,8 @@ public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder enc
         List<AckMessageEntry> entries = request.getEntriesList();
         List<String> handles =
                 entries.stream().map(AckMessageEntry::getReceiptHandle).toList();
-        GroupTopic source = source(request.getGroup(), request.getTopic());
-        leases.ack(context, source, handles, sink.unary(invalid -> ackResponse(entries, invalid)));
+        GroupTopic source = toGroupTopic(request.getGroup(), request.getTopic());
+        receiveAndAckApi.ack(context, source, handles, sink.unary(invalid -> ackResponse(entries, invalid)));
     }
 
     private static AckMessageResponse ackResponse(List<AckMessageEntry> entries, BitSet invalid) {
@@ -94,14 +95,17 @@ public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder enc
                 .setStatus(Statuses.OK)
                 .addAllEnded(ended.stream().boxed().toList())
                 .build());
-        leases.renewLeases(
-                context, source(request.getGroup(), request.getTopic()), request.getReceiptHandlesList(), completion);
+        receiveAndAckApi.renewLeases(
+                context,
+                toGroupTopic(request.getGroup(), request.getTopic()),
+                request.getReceiptHandlesList(),
+                completion);
     }
 
     public void changeInvisibleDuration(
             CallContext context, ChangeInvisibleDurationRequest request, ResponseSink sink) {
         VisibilityChange change = new VisibilityChange(
-                source(request.getGroup(), request.getTopic()),
+                toGroupTopic(request.getGroup(), request.getTopic()),
                 request.getReceiptHandle(),
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
                 ConsumerFailureText.readFrom(request),
@@ -110,18 +114,18 @@ public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder enc
                 .setStatus(Statuses.OK)
                 .setReceiptHandle(handle)
                 .build());
-        leases.changeInvisibleDuration(context, change, completion);
+        receiveAndAckApi.changeInvisibleDuration(context, change, completion);
     }
 
     public void deadLetter(CallContext context, ForwardMessageToDeadLetterQueueRequest request, ResponseSink sink) {
         Completion<EmptyResult> completion = sink.unary(done -> ForwardMessageToDeadLetterQueueResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .build());
-        leases.deadLetter(
-                context, source(request.getGroup(), request.getTopic()), request.getReceiptHandle(), completion);
+        receiveAndAckApi.deadLetter(
+                context, toGroupTopic(request.getGroup(), request.getTopic()), request.getReceiptHandle(), completion);
     }
 
-    private static GroupTopic source(Resource group, Resource topic) {
+    private static GroupTopic toGroupTopic(Resource group, Resource topic) {
         return new GroupTopic(group.getName(), topic.getName());
     }
 }

@@ -50,7 +50,7 @@ final class LocalResponseSink implements ResponseSink {
     }
 
     @Override
-    public boolean cancelled() {
+    public boolean isCancelled() {
         return attempt.abandoned;
     }
 

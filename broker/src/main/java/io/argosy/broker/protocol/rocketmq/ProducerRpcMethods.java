@@ -1,7 +1,7 @@
 package io.argosy.broker.protocol.rocketmq;
 
 import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.REPEAT;
-import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.SEND_AGAIN;
+import static io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.NoLeaderResponse.RETRY_SEND;
 import static io.argosy.proto.v2.MessagingServiceGrpc.getSendMessageMethod;
 
 import io.argosy.broker.api.AtomicPublisher;
@@ -18,7 +18,7 @@ import io.argosy.broker.api.EndTransactionApi.TransactionEnd;
 import io.argosy.broker.api.MessagingApi;
 import io.argosy.broker.protocol.common.ErrorStatusMapper;
 import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod.MessageFlow;
-import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler.OfRequest;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler.ParsedRequestHandler;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.EndTransactionsRequest;
 import io.argosy.proto.v1.EndTransactionsResponse;
@@ -44,14 +44,15 @@ public final class ProducerRpcMethods {
     private ProducerRpcMethods() {}
 
     static void register(LeaderMethodTable calls, MessagingApi api) {
-        calls.addRawMethod(getSendMessageMethod(), new SendHandler(api.publisher()), MessageFlow.IN, SEND_AGAIN);
-        calls.row(CallsGrpc.getSendTogetherMethod(), sendTogether(api.atomicPublisher()), MessageFlow.IN, REPEAT);
-        calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(api.delayedMessages()));
-        calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(api.transactions()));
-        calls.row(CallsGrpc.getEndTransactionsMethod(), endTransactions(api.transactions()));
+        calls.addRawMethod(getSendMessageMethod(), new SendHandler(api.publisher()), MessageFlow.IN, RETRY_SEND);
+        calls.addMethod(
+                CallsGrpc.getSendTogetherMethod(), atomicSendHandler(api.atomicPublisher()), MessageFlow.IN, REPEAT);
+        calls.addMethod(MessagingServiceGrpc.getRecallMessageMethod(), recallMessageHandler(api.delayedMessages()));
+        calls.addMethod(MessagingServiceGrpc.getEndTransactionMethod(), endTransactionHandler(api.transactions()));
+        calls.addMethod(CallsGrpc.getEndTransactionsMethod(), endTransactionsHandler(api.transactions()));
     }
 
-    public static OfRequest<SendTogetherRequest> sendTogether(AtomicPublisher publisher) {
+    public static ParsedRequestHandler<SendTogetherRequest> atomicSendHandler(AtomicPublisher publisher) {
         return (context, request, sink) -> {
             List<ByteBuffer> messages = request.getMessagesList().stream()
                     .map(message -> message.toByteString().asReadOnlyByteBuffer())
@@ -63,11 +64,11 @@ public final class ProducerRpcMethods {
             publisher.send(
                     context,
                     new AtomicSendRequest(messages, request.getQueueIdsList(), acknowledged),
-                    sink.unary(ProducerRpcMethods::sendTogetherResponse));
+                    sink.unary(ProducerRpcMethods::atomicSendResponse));
         };
     }
 
-    private static SendTogetherResponse sendTogetherResponse(List<QueueOffset> places) {
+    private static SendTogetherResponse atomicSendResponse(List<QueueOffset> places) {
         SendTogetherResponse.Builder response =
                 SendTogetherResponse.newBuilder().setStatus(Statuses.OK);
         places.forEach(
@@ -75,7 +76,7 @@ public final class ProducerRpcMethods {
         return response.build();
     }
 
-    public static OfRequest<RecallMessageRequest> recallMessage(DelayedRecallApi messages) {
+    public static ParsedRequestHandler<RecallMessageRequest> recallMessageHandler(DelayedRecallApi messages) {
         return (context, request, sink) -> messages.recall(
                 context,
                 request.getRecallHandle(),
@@ -85,7 +86,7 @@ public final class ProducerRpcMethods {
                         .build()));
     }
 
-    public static OfRequest<EndTransactionRequest> endTransaction(EndTransactionApi transactions) {
+    public static ParsedRequestHandler<EndTransactionRequest> endTransactionHandler(EndTransactionApi transactions) {
         return (context, request, sink) -> transactions.end(
                 context,
                 new EndRequest(List.of(decode(request)), List.of(), ""),
@@ -94,7 +95,7 @@ public final class ProducerRpcMethods {
                         .build()));
     }
 
-    public static OfRequest<EndTransactionsRequest> endTransactions(EndTransactionApi transactions) {
+    public static ParsedRequestHandler<EndTransactionsRequest> endTransactionsHandler(EndTransactionApi transactions) {
         return (context, request, sink) -> {
             List<TransactionEnd> ends = request.getEndsList().stream()
                     .map(ProducerRpcMethods::decode)

@@ -44,34 +44,36 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
         PullMode mode = waits ? PullMode.CONSUMER : PullMode.LOOKUP;
         PullRequest decoded = new PullRequest(
                 request.getGroup().getName(),
-                queue(request.getMessageQueue()),
+                toQueueName(request.getMessageQueue()),
                 request.getOffset(),
-                ReceiveAndPullFieldCodec.selector(request.getFilterExpression()),
+                ReceiveAndPullFieldCodec.toRawFilter(request.getFilterExpression()),
                 ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, ReceiveAndPullFieldCodec.BATCH_MAX),
                 ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
-        pullApi.pull(context, decoded, sink.streaming(this::responses));
+        pullApi.pull(context, decoded, sink.streaming(this::encodeResponses));
     }
 
-    private List<ByteString> responses(PullResult result) {
+    private List<ByteString> encodeResponses(PullResult result) {
         PullMessageResponse.Builder response = PullMessageResponse.newBuilder();
         response.setStatus(result.error().map(ErrorStatusMapper::of).orElse(Statuses.OK));
         List<ByteString> responses =
-                ReceiveAndPullFieldCodec.responses(response.build().toByteString(), result.messages(), encoder);
+                ReceiveAndPullFieldCodec.encodeResponses(response.build().toByteString(), result.messages(), encoder);
         responses.add(
                 response.clear().setNextOffset(result.nextOffset()).build().toByteString());
         return responses;
     }
 
     public void updateOffset(CallContext context, UpdateOffsetRequest request, ResponseSink sink) {
-        var queue = new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
+        var queue = new GroupQueue(
+                request.getGroup().getName(), toQueueName(request.getMessageQueue()), isRemoting(request));
         Completion<EmptyResult> completion = sink.unary(
                 done -> UpdateOffsetResponse.newBuilder().setStatus(Statuses.OK).build());
         offsets.commit(context, queue, request.getOffset(), completion);
     }
 
     public void getOffset(CallContext context, GetOffsetRequest request, ResponseSink sink) {
-        var queue = new GroupQueue(request.getGroup().getName(), queue(request.getMessageQueue()), isRemoting(request));
+        var queue = new GroupQueue(
+                request.getGroup().getName(), toQueueName(request.getMessageQueue()), isRemoting(request));
         Completion<Long> completion = sink.unary(offset -> GetOffsetResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setOffset(offset)
@@ -80,7 +82,7 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
     }
 
     public void queryOffset(CallContext context, QueryOffsetRequest request, ResponseSink sink) {
-        QueueName queue = queue(request.getMessageQueue());
+        QueueName queue = toQueueName(request.getMessageQueue());
         OptionalLong time =
                 request.hasTimestamp() ? OptionalLong.of(millis(request.getTimestamp())) : OptionalLong.empty();
         OffsetQuery query = switch (request.getQueryOffsetPolicy()) {
@@ -106,7 +108,7 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
         return Math.max(0, Math.min(time.getSeconds(), 1_000_000_000_000L)) * 1000 + time.getNanos() / 1_000_000;
     }
 
-    private static QueueName queue(MessageQueue queue) {
+    private static QueueName toQueueName(MessageQueue queue) {
         return new QueueName(queue.getTopic().getName(), queue.getId());
     }
 

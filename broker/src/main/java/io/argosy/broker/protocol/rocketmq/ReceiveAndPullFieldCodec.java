@@ -21,7 +21,7 @@ final class ReceiveAndPullFieldCodec {
 
     private ReceiveAndPullFieldCodec() {}
 
-    static RawFilterExpression selector(FilterExpression filter) {
+    static RawFilterExpression toRawFilter(FilterExpression filter) {
         return new RawFilterExpression(filter.getType() == FilterType.SQL, filter.getExpression());
     }
 
@@ -53,11 +53,11 @@ final class ReceiveAndPullFieldCodec {
      * Returns the streamed responses of a receive or pull call: first the status, then one response per message. The
      * list is mutable, so that the caller can append a final response.
      */
-    static List<ByteString> responses(
+    static List<ByteString> encodeResponses(
             ByteString status, List<DeliveredMessage> messages, DeliveredMessageEncoder encoder) {
         List<ByteString> responses = new ArrayList<>(messages.size() + 2);
         responses.add(status);
-        messages.forEach(message -> responses.add(encoder.response(message.bytes(), message.metadata())));
+        messages.forEach(message -> responses.add(encoder.encodeResponse(message.bytes(), message.metadata())));
         return responses;
     }
 }

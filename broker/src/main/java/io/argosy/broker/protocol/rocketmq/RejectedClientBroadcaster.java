@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
  * replica for the reason.
  */
 record RejectedClientBroadcaster(
-        Supplier<List<ReplicaId>> otherReplicas, Function<ReplicaId, RelayConnection> links, MonotonicScheduler timers)
+        Supplier<List<ReplicaId>> otherReplicas,
+        Function<ReplicaId, RelayConnection> relayConnections,
+        MonotonicScheduler timers)
         implements ClientRejectionCache.PeerNotifier {
 
     private static final Logger log = LoggerFactory.getLogger(RejectedClientBroadcaster.class);
@@ -43,10 +45,16 @@ record RejectedClientBroadcaster(
                         .setReason(status.getMessage()))
                 .build();
         CompletableFuture<?>[] responses = otherReplicas.get().stream()
-                .map(replica -> links.apply(replica).report(report).exceptionally(failure -> {
-                    log.debug("could not notify a replica that a client was rejected replica={}", replica, failure);
-                    return null;
-                }))
+                .map(replica -> relayConnections
+                        .apply(replica)
+                        .sendClientReport(report)
+                        .exceptionally(failure -> {
+                            log.debug(
+                                    "could not notify a replica that a client was rejected replica={}",
+                                    replica,
+                                    failure);
+                            return null;
+                        }))
                 .toArray(CompletableFuture<?>[]::new);
         CompletableFuture<Void> all = CompletableFuture.allOf(responses);
         var unused = all.thenRun(told);

@@ -26,24 +26,27 @@ final class RelayBatcher<F extends MessageLite> {
     static final int BATCH_BYTES_MAX = 64 << 10;
 
     private final Object lock;
-    private final Supplier<Executor> flushers;
+    private final Supplier<Executor> flushExecutorSupplier;
     private final Function<List<ByteString>, F> batchFactory;
     private final Consumer<F> stream;
 
-    private final List<F> pending = new ArrayList<>();
+    private final List<F> pendingFrames = new ArrayList<>();
     private int pendingBytes;
     private boolean enabled;
     private boolean flushScheduled;
 
     /**
-     * @param flushers returns the executor for a flush that the calling thread schedules
+     * @param flushExecutorSupplier returns the executor for a flush that the calling thread schedules
      * @param batchFactory creates the frame that carries the serialized frames
      * @param stream writes a gRPC message; called with the lock held
      */
     RelayBatcher(
-            Object lock, Supplier<Executor> flushers, Function<List<ByteString>, F> batchFactory, Consumer<F> stream) {
+            Object lock,
+            Supplier<Executor> flushExecutorSupplier,
+            Function<List<ByteString>, F> batchFactory,
+            Consumer<F> stream) {
         this.lock = lock;
-        this.flushers = flushers;
+        this.flushExecutorSupplier = flushExecutorSupplier;
         this.batchFactory = batchFactory;
         this.stream = stream;
     }
@@ -58,21 +61,21 @@ final class RelayBatcher<F extends MessageLite> {
         if (pendingBytes + bytes > BATCH_BYTES_MAX) {
             flush();
         }
-        pending.add(frame);
+        pendingFrames.add(frame);
         pendingBytes += bytes;
         if (!enabled || pendingBytes >= BATCH_BYTES_MAX) {
             flush();
         } else if (!flushScheduled) {
             flushScheduled = true;
             try {
-                flushers.get().execute(this::scheduledFlush);
+                flushExecutorSupplier.get().execute(this::runScheduledFlush);
             } catch (RejectedExecutionException stopping) {
-                scheduledFlush();
+                runScheduledFlush();
             }
         }
     }
 
-    private void scheduledFlush() {
+    private void runScheduledFlush() {
         synchronized (lock) {
             flushScheduled = false;
             flush();
@@ -80,14 +83,14 @@ final class RelayBatcher<F extends MessageLite> {
     }
 
     private void flush() {
-        if (pending.isEmpty()) {
+        if (pendingFrames.isEmpty()) {
             return;
         }
-        F message = pending.size() == 1
-                ? pending.get(0)
+        F message = pendingFrames.size() == 1
+                ? pendingFrames.get(0)
                 : batchFactory.apply(
-                        pending.stream().map(MessageLite::toByteString).toList());
-        pending.clear();
+                        pendingFrames.stream().map(MessageLite::toByteString).toList());
+        pendingFrames.clear();
         pendingBytes = 0;
         stream.accept(message);
     }

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
  */
 record RelayConnection(PeerChannels channels, InetSocketAddress address) {
 
-    private static final MethodDescriptor<RelayRequest, RelayResponse> FORWARD =
-            MarshallerOverrides.aliasing(RelayGrpc.getForwardMethod());
+    private static final MethodDescriptor<RelayRequest, RelayResponse> FORWARD_METHOD =
+            MarshallerOverrides.withAliasingMarshaller(RelayGrpc.getForwardMethod());
 
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
@@ -38,11 +38,11 @@ record RelayConnection(PeerChannels channels, InetSocketAddress address) {
     /** Returns a stream that is not started yet, once the connection is authenticated. */
     CompletableFuture<ClientCall<RelayRequest, RelayResponse>> newStream() {
         return channels.authenticatedChannel(address)
-                .thenApply(channel ->
-                        channel.newCall(FORWARD, CallOptions.DEFAULT.withOnReadyThreshold(READY_THRESHOLD_BYTES)));
+                .thenApply(channel -> channel.newCall(
+                        FORWARD_METHOD, CallOptions.DEFAULT.withOnReadyThreshold(READY_THRESHOLD_BYTES)));
     }
 
-    CompletableFuture<ClientReportAck> report(ClientReport report) {
+    CompletableFuture<ClientReportAck> sendClientReport(ClientReport report) {
         return channels.call(address, RelayGrpc.getReportClientsMethod(), report, REPORT_TIMEOUT);
     }
 }

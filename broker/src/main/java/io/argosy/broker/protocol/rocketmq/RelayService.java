@@ -60,7 +60,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     private static final long NEW_LEADER_WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The estimated memory of a call in addition to its request bytes. */
-    private static final int OVERHEAD_BYTES = 512;
+    private static final int CALL_OVERHEAD_BYTES = 512;
 
     private final BrokerServices services;
     private final Map<String, LeaderOnlyRpcMethod> methods;
@@ -85,11 +85,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         this.clients = services.clients();
         this.timers = services.timers();
         this.limits = services.limits();
-        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(InboundStream::drain)));
+        leadership.onChange(() -> timers.schedule(0, () -> streams.forEach(InboundStream::dispatchQueuedCalls)));
     }
 
     ServerServiceDefinition definition() {
-        return MarshallerOverrides.aliasing(bindService());
+        return MarshallerOverrides.withAliasingMarshaller(bindService());
     }
 
     @Override
@@ -111,7 +111,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     }
 
     private void recordRejection(RefusedClient client) {
-        rejections.record(
+        rejections.recordLocally(
                 ClientKey.of(client.getUser(), client.getClientId()),
                 io.argosy.proto.v2.Status.newBuilder()
                         .setCodeValue(client.getCode())
@@ -129,7 +129,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         ServerCallStreamObserver<RelayResponse> responses = (ServerCallStreamObserver<RelayResponse>) replies;
         InboundStream incoming = new InboundStream(responses);
         streams.add(incoming);
-        responses.setOnCancelHandler(incoming::abandonAll);
+        responses.setOnCancelHandler(incoming::abandonAllCalls);
         return incoming;
     }
 
@@ -140,7 +140,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> openCalls = new HashMap<>();
-        /** The calls that wait for the next {@link #drain}, or for this replica to start serving, in arrival order. */
+        /** The calls that wait for the next {@link #dispatchQueuedCalls}, or for this replica to start serving, in arrival order. */
         private final ArrayDeque<QueuedCall> queuedCalls = new ArrayDeque<>();
         /** The forwarded calls with a large response that the client has not read yet. */
         private final Map<Long, RelaySink> unreadResponses = new HashMap<>();
@@ -155,7 +155,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          */
         private RelayRequest lastIdentityRequest = RelayRequest.getDefaultInstance();
 
-        private record QueuedCall(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
+        private record QueuedCall(
+                RelayRequest request, RelayRequest identityRequest, RelaySink sink, long queuedAtNanos) {}
 
         InboundStream(ServerCallStreamObserver<RelayResponse> responses) {
             this.responses = responses;
@@ -188,20 +189,20 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private void receive(RelayRequest request) {
             if (request.getCancel()) {
                 remove(request.getCallId()).ifPresent(RelaySink::abandon);
-                removeUnread(request.getCallId()).ifPresent(RelaySink::releaseResponse);
+                removeUnreadResponse(request.getCallId()).ifPresent(RelaySink::releaseResponseMemory);
                 return;
             }
             if (!request.getSameCaller()) {
                 lastIdentityRequest = request.toBuilder().clearRequest().build();
             }
-            int sizeBytes = request.getRequest().size() + OVERHEAD_BYTES;
+            int sizeBytes = request.getRequest().size() + CALL_OVERHEAD_BYTES;
             boolean reserved = limits.requestBudget()
                     .forUser(lastIdentityRequest.getUser())
                     .tryReserve(sizeBytes);
             RelaySink sink = new RelaySink(this, request, lastIdentityRequest.getUser(), reserved ? sizeBytes : 0);
             synchronized (this) {
                 if (ended) {
-                    sink.releaseRequest();
+                    sink.releaseRequestMemory();
                     return;
                 }
                 if (request.getReadsBatches()) {
@@ -210,11 +211,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 openCalls.put(request.getCallId(), sink);
                 queuedCalls.add(new QueuedCall(request, lastIdentityRequest, sink, timers.nanoTime()));
             }
-            drain();
+            dispatchQueuedCalls();
         }
 
         /** Dispatches all calls that can be dispatched now, in order. */
-        void drain() {
+        void dispatchQueuedCalls() {
             runner.run();
         }
 
@@ -224,7 +225,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 return Optional.empty();
             }
             queuedCalls.remove();
-            return Optional.of(() -> handle(first.request, first.caller, first.sink));
+            return Optional.of(() -> handle(first.request, first.identityRequest, first.sink));
         }
 
         /**
@@ -233,7 +234,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * therefore waits for a limited time, unless this replica already knows a leader.
          */
         private boolean mayServeSoon(QueuedCall first) {
-            long leftNanos = first.atNanos + NEW_LEADER_WAIT_NANOS_MAX - timers.nanoTime();
+            long leftNanos = first.queuedAtNanos + NEW_LEADER_WAIT_NANOS_MAX - timers.nanoTime();
             if (leadership.view().leader().isPresent() || leftNanos <= 0) {
                 return false;
             }
@@ -248,17 +249,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             synchronized (this) {
                 timerScheduled = false;
             }
-            drain();
+            dispatchQueuedCalls();
         }
 
         @Override
         public void onError(Throwable failure) {
-            abandonAll();
+            abandonAllCalls();
         }
 
         @Override
         public void onCompleted() {
-            abandonAll();
+            abandonAllCalls();
             synchronized (this) {
                 if (!responses.isCancelled()) {
                     responses.onCompleted();
@@ -336,7 +337,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             return Optional.ofNullable(openCalls.remove(callId));
         }
 
-        private synchronized Optional<RelaySink> removeUnread(long callId) {
+        private synchronized Optional<RelaySink> removeUnreadResponse(long callId) {
             return Optional.ofNullable(unreadResponses.remove(callId));
         }
 
@@ -351,7 +352,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                     if (sink.hasLargeResponse()) {
                         frame.setTellWhenRead(true);
                         unreadResponses.put(sink.callId, sink);
-                        limits.responses().forUser(sink.user).forceReserve(sink.responseBytes);
+                        limits.responseBudget().forUser(sink.user).forceReserve(sink.responseBytes);
                     }
                 }
                 batcher.write(frame.setCallId(sink.callId)
@@ -360,11 +361,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                         .build());
             }
             if (last) {
-                sink.releaseRequest();
+                sink.releaseRequestMemory();
             }
         }
 
-        private void abandonAll() {
+        private void abandonAllCalls() {
             List<RelaySink> abandoned;
             List<String> gone;
             List<RelaySink> notRead;
@@ -380,7 +381,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 unreadResponses.clear();
             }
             abandoned.forEach(RelaySink::abandon);
-            notRead.forEach(RelaySink::releaseResponse);
+            notRead.forEach(RelaySink::releaseResponseMemory);
             gone.forEach(client -> clients.onConnectionEnded(client, this));
         }
     }
@@ -413,18 +414,18 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             this.requestBytes = requestBytes;
         }
 
-        void releaseRequest() {
+        void releaseRequestMemory() {
             if (requestReleased.compareAndSet(false, true)) {
                 limits.requestBudget().forUser(user).release(requestBytes);
             }
         }
 
-        void releaseResponse() {
-            limits.responses().forUser(user).release(responseBytes);
+        void releaseResponseMemory() {
+            limits.responseBudget().forUser(user).release(responseBytes);
         }
 
         boolean hasLargeResponse() {
-            return request.getTellsWhenRead() && responseBytes > ByteBudget.SMALL_BYTES_MAX;
+            return request.getTellsWhenRead() && responseBytes > ByteBudget.SMALL_RESERVATION_BYTES_MAX;
         }
 
         @Override
@@ -463,14 +464,14 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         @Override
         public List<ByteString> errorResponses(io.argosy.proto.v2.Status status) {
-            return ClientRpcMethod.named(request.getMethod())
+            return ClientRpcMethod.findByName(request.getMethod())
                     .orElseThrow()
                     .errorResponse(
                             status, request.getRequest(), services.clock().instant());
         }
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return abandoned;
         }
 
@@ -486,7 +487,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         void abandon() {
-            releaseRequest();
+            releaseRequestMemory();
             List<Runnable> actions;
             synchronized (cancelCallbacks) {
                 abandoned = true;

@@ -35,7 +35,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private final ReplicaId leader;
     private final LeaderCallDispatcher dispatcher;
-    private final RelayConnection link;
+    private final RelayConnection connection;
     private final MonotonicScheduler timers;
 
     // This object's lock guards the following fields and every use of the gRPC call.
@@ -48,7 +48,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private long callIdCounter;
     private boolean ended;
     private int deferredCredits;
-    private boolean leaderKeepsCaller;
+    private boolean leaderCachesCallerIdentity;
     /**
      * The context, with the client's identity, of the last forwarded call that sent an identity. Consecutive calls of
      * the same client send the identity only once.
@@ -57,10 +57,11 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
 
-    RelayStream(ReplicaId leader, LeaderCallDispatcher dispatcher, RelayConnection link, MonotonicScheduler timers) {
+    RelayStream(
+            ReplicaId leader, LeaderCallDispatcher dispatcher, RelayConnection connection, MonotonicScheduler timers) {
         this.leader = leader;
         this.dispatcher = dispatcher;
-        this.link = link;
+        this.connection = connection;
         this.timers = timers;
     }
 
@@ -69,7 +70,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     }
 
     void open() {
-        var unused = link.newStream().whenComplete((stream, failure) -> {
+        var unused = connection.newStream().whenComplete((stream, failure) -> {
             if (failure == null) {
                 start(stream);
             } else {
@@ -90,7 +91,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             // started.
             call = started;
         }
-        dispatcher.drain();
+        dispatcher.dispatchQueuedCalls();
     }
 
     /**
@@ -130,7 +131,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * same identity. Most connections have only one client.
      */
     private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
-        if (leaderKeepsCaller && lastSentIdentity != null && lastSentIdentity.hasSameCaller(context)) {
+        if (leaderCachesCallerIdentity && lastSentIdentity != null && lastSentIdentity.hasSameCaller(context)) {
             return request.setSameCaller(true);
         }
         lastSentIdentity = context;
@@ -141,7 +142,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 .setNamespace(context.namespace())
                 .setUserAgent(context.userAgent())
                 .setUser(context.identity().user())
-                .setUserProblem(context.identity().problem());
+                .setUserProblem(context.identity().failureReason());
     }
 
     /** Tells the leader to cancel a forwarded call whose response is no longer needed. */
@@ -181,7 +182,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     @Override
     public void onReady() {
-        dispatcher.drain();
+        dispatcher.dispatchQueuedCalls();
     }
 
     @Override
@@ -239,7 +240,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * removed from the unanswered calls if this is its last frame.
      */
     private synchronized @Nullable Attempt takeAttempt(RelayResponse response) {
-        leaderKeepsCaller |= response.getKeepsCaller();
+        leaderCachesCallerIdentity |= response.getKeepsCaller();
         if (response.getReadsBatches()) {
             requests.enable();
         }
@@ -260,7 +261,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 routed.call.complete();
             }
             if (response.getTellWhenRead()) {
-                routed.call.onRead(() -> sendCancel(response.getCallId()));
+                routed.call.onResponseRead(() -> sendCancel(response.getCallId()));
             }
             grantCredits();
         }

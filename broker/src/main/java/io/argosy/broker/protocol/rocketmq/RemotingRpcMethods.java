@@ -35,14 +35,16 @@ public final class RemotingRpcMethods {
     private RemotingRpcMethods() {}
 
     static void register(LeaderMethodTable calls, MessagingApi api) {
-        calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(api.members()));
-        calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(api.queueLocks()));
-        calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(api.topicCreator()));
-        calls.row(ClassicGrpc.getBuryCopyMethod(), deadLetterCopy(api.deadLetters()), MessageFlow.IN, REPEAT);
+        calls.addMethod(ClassicGrpc.getWatchMembersMethod(), watchMembersHandler(api.members()));
+        calls.addMethod(ClassicGrpc.getLockQueuesMethod(), lockQueuesHandler(api.queueLocks()));
+        calls.addMethod(ClassicGrpc.getEnsureTopicMethod(), ensureTopicHandler(api.topicCreator()));
+        calls.addMethod(
+                ClassicGrpc.getBuryCopyMethod(), deadLetterCopyHandler(api.deadLetters()), MessageFlow.IN, REPEAT);
     }
 
     /** Returns the handler of the WatchMembers RPC, a long poll for changes to the members of a consumer group. */
-    public static LeaderRpcHandler.OfRequest<WatchMembersRequest> watchMembers(GroupMembershipApi members) {
+    public static LeaderRpcHandler.ParsedRequestHandler<WatchMembersRequest> watchMembersHandler(
+            GroupMembershipApi members) {
         return (context, request, sink) -> members.watch(
                 context,
                 new WatchRequest(
@@ -60,12 +62,12 @@ public final class RemotingRpcMethods {
                 sink.unary(result -> WatchMembersResponse.newBuilder()
                         .setStatus(Statuses.OK)
                         .addAllMembers(result.members())
-                        .addAllSought(result.resets())
+                        .addAllSought(result.offsetResets())
                         .build()));
     }
 
     /** Returns the handler of the LockQueues RPC, which locks or unlocks queues for one member of a consumer group. */
-    public static LeaderRpcHandler.OfRequest<LockQueuesRequest> lockQueues(QueueLockApi locks) {
+    public static LeaderRpcHandler.ParsedRequestHandler<LockQueuesRequest> lockQueuesHandler(QueueLockApi locks) {
         return (context, request, sink) -> {
             List<QueueName> queues = request.getQueuesList().stream()
                     .map(queue -> new QueueName(queue.getTopic().getName(), queue.getQueueId()))
@@ -80,7 +82,7 @@ public final class RemotingRpcMethods {
         };
     }
 
-    private static LeaderRpcHandler.OfRequest<EnsureTopicRequest> ensureTopic(TopicCreator topics) {
+    private static LeaderRpcHandler.ParsedRequestHandler<EnsureTopicRequest> ensureTopicHandler(TopicCreator topics) {
         EnsureTopicResponse ok =
                 EnsureTopicResponse.newBuilder().setStatus(Statuses.OK).build();
         return (context, request, sink) -> topics.createIfAbsent(
@@ -88,7 +90,8 @@ public final class RemotingRpcMethods {
     }
 
     /** Returns the handler of the BuryCopy RPC, which stores a copy of a message in a dead-letter queue. */
-    public static LeaderRpcHandler.OfRequest<BuryCopyRequest> deadLetterCopy(DeadLetterWriteApi deadLetters) {
+    public static LeaderRpcHandler.ParsedRequestHandler<BuryCopyRequest> deadLetterCopyHandler(
+            DeadLetterWriteApi deadLetters) {
         BuryCopyResponse ok =
                 BuryCopyResponse.newBuilder().setStatus(Statuses.OK).build();
         return (context, request, sink) -> deadLetters.copyToDlq(

@@ -29,7 +29,7 @@ public final class RetriedSendResponseRewriter {
      * Replaces an error in the response to a retried atomic send with a status that means "outcome unknown".
      * INVALID_RECEIPT_HANDLE is kept, because the leader reports it only if no attempt took effect.
      */
-    public static ByteString ofAtomicSend(ByteString response) {
+    public static ByteString rewriteAtomicSendResponse(ByteString response) {
         SendTogetherResponse reply = parse(SendTogetherResponse.parser(), response);
         return reply.getStatus().getCode() == Code.INVALID_RECEIPT_HANDLE
                 ? response

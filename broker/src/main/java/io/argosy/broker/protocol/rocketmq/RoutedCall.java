@@ -35,15 +35,15 @@ final class RoutedCall {
     /** The estimated memory of a call in addition to its request bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
-    private static final long POLLING_SECONDS_MAX = 3600;
+    private static final long LONG_POLL_SECONDS_MAX = 3600;
 
     /**
      * A duration longer than any long poll. To end a long poll early, the follower claims that the call has already
      * waited this long. The leader then responds immediately.
      */
-    private static final long WAITED_ENOUGH_NANOS = TimeUnit.SECONDS.toNanos(POLLING_SECONDS_MAX);
+    private static final long LONGER_THAN_ANY_POLL_NANOS = TimeUnit.SECONDS.toNanos(LONG_POLL_SECONDS_MAX);
 
-    private static final long POLLING_DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long LONG_POLL_DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     final IncomingCall call;
     final CallContext context;
@@ -68,16 +68,16 @@ final class RoutedCall {
     boolean memoryReserved;
 
     /** Whether the call was retried or had to wait for a leader. */
-    boolean delayed;
+    boolean retriedOrWaitedForLeader;
 
     /**
      * Whether this receive call's long poll was cut short, so that the leader must respond immediately, even without
      * messages.
      */
-    boolean waitsNoLonger;
+    boolean longPollEndedEarly;
 
     boolean leaderWaitStarted;
-    long holdUntilNanos;
+    long leaderWaitDeadlineNanos;
 
     MonotonicScheduler.@Nullable Handle leaderWaitTimer;
 
@@ -138,11 +138,11 @@ final class RoutedCall {
      * leader, the context includes the time already waited.
      */
     CallContext contextAt(LongSupplier nanoClock) {
-        return delayed ? context.withWaitTime(waitedNanos(nanoClock.getAsLong())) : context;
+        return retriedOrWaitedForLeader ? context.withWaitTime(waitedNanos(nanoClock.getAsLong())) : context;
     }
 
     long waitedNanos(long nowNanos) {
-        return waitsNoLonger ? WAITED_ENOUGH_NANOS : nowNanos - arrivalNanos;
+        return longPollEndedEarly ? LONGER_THAN_ANY_POLL_NANOS : nowNanos - arrivalNanos;
     }
 
     /** Returns whether the call requests messages, so that its response may be large. */
@@ -158,7 +158,7 @@ final class RoutedCall {
         long timeout = nowNanos + limits.leaderWaitMax().toNanos();
         long latest = call.deadlineNanos() - limits.deadlineMargin().toNanos();
         if (isReceive()) {
-            timeout = arrivalNanos + pollingNanos();
+            timeout = arrivalNanos + longPollNanos();
         }
         return latest - timeout < 0 ? latest : timeout;
     }
@@ -171,7 +171,7 @@ final class RoutedCall {
             call.sendResponse(
                     isSend()
                             ? RetriedSendResponseRewriter.of(response)
-                            : RetriedSendResponseRewriter.ofAtomicSend(response));
+                            : RetriedSendResponseRewriter.rewriteAtomicSendResponse(response));
         } else {
             call.sendResponse(response);
         }
@@ -181,14 +181,14 @@ final class RoutedCall {
     void rejectOnLeaderTimeout() {
         switch (method.noLeaderResponse()) {
             case NO_MESSAGE -> call.reject(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
-            case SEND_AGAIN -> {
+            case RETRY_SEND -> {
                 if (outcomeUnknown) {
                     call.reject(
                             Code.PROXY_TIMEOUT,
                             "the leader was lost while the request was in flight, the message may be stored");
                 } else {
                     call.reject(
-                            givesUpWhenBusy() ? Code.HA_NOT_AVAILABLE : Code.TOO_MANY_REQUESTS,
+                            clientGivesUpWhenThrottled() ? Code.HA_NOT_AVAILABLE : Code.TOO_MANY_REQUESTS,
                             "no leader now, nothing was stored, send again");
                 }
             }
@@ -208,7 +208,7 @@ final class RoutedCall {
      * Returns whether the client gives up a send after TOO_MANY_REQUESTS. Only the Python client does. It retries after
      * every other error code.
      */
-    private boolean givesUpWhenBusy() {
+    private boolean clientGivesUpWhenThrottled() {
         return context.language().equals("PYTHON");
     }
 
@@ -244,7 +244,7 @@ final class RoutedCall {
     }
 
     private boolean isSend() {
-        return method.noLeaderResponse() == NoLeaderResponse.SEND_AGAIN;
+        return method.noLeaderResponse() == NoLeaderResponse.RETRY_SEND;
     }
 
     /**
@@ -260,14 +260,14 @@ final class RoutedCall {
      * Returns the long-polling timeout, or the default if the request has none, as with the Go client. A malformed
      * request also gets the default; the leader reports its error.
      */
-    private long pollingNanos() {
+    private long longPollNanos() {
         ReceiveMessageRequest receive = asReceive();
         if (!receive.hasLongPollingTimeout()) {
-            return POLLING_DEFAULT_NANOS;
+            return LONG_POLL_DEFAULT_NANOS;
         }
         com.google.protobuf.Duration polling = receive.getLongPollingTimeout();
         // Clamp the timeout, because the client may send any value.
-        long seconds = Math.max(0, Math.min(POLLING_SECONDS_MAX, polling.getSeconds()));
+        long seconds = Math.max(0, Math.min(LONG_POLL_SECONDS_MAX, polling.getSeconds()));
         return Duration.ofSeconds(seconds, polling.getNanos()).toNanos();
     }
 

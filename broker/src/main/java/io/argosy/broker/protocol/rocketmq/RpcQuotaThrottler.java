@@ -83,21 +83,21 @@ public final class RpcQuotaThrottler {
         long nowNanos = timers.nanoTime();
         Optional<Exhaustion> usedUp = quota.exhaustedQuota(TrafficDirection.IN, nowNanos);
         if (usedUp.isPresent()
-                && (usedUp.get().nanos() > delayMaxNanos(context, nowNanos)
-                        || !quota.mayWait(request.size(), waitingBytesMax))) {
+                && (usedUp.get().waitNanos() > delayMaxNanos(context, nowNanos)
+                        || !quota.tryReserveThrottledBytes(request.size(), waitingBytesMax))) {
             sink.reject(quota.reject(usedUp.get().quota()));
             return;
         }
         // Charge the quota before delaying the call, so that the user's next call is delayed longer and the calls keep
         // their order.
-        quota.charge(TrafficDirection.IN, messages(request), request.size(), nowNanos);
+        quota.charge(TrafficDirection.IN, countMessages(request), request.size(), nowNanos);
         if (usedUp.isEmpty()) {
             call.handle(context, request, sink);
             return;
         }
         quota.countThrottled(usedUp.get().quota());
-        timers.schedule(usedUp.get().nanos(), () -> {
-            quota.onWaitEnded(request.size());
+        timers.schedule(usedUp.get().waitNanos(), () -> {
+            quota.releaseThrottledBytes(request.size());
             handle(call, context, request, sink);
         });
     }
@@ -127,8 +127,8 @@ public final class RpcQuotaThrottler {
             sink.reject(quota.reject(usedUp.quota()));
             return;
         }
-        timers.schedule(Math.min(usedUp.nanos(), leftNanos), () -> {
-            if (!sink.cancelled()) {
+        timers.schedule(Math.min(usedUp.waitNanos(), leftNanos), () -> {
+            if (!sink.isCancelled()) {
                 quota.exhaustedQuota(TrafficDirection.OUT, timers.nanoTime())
                         .ifPresentOrElse(still -> fetchLater(quota, still, endNanos, serve, sink), serve);
             }
@@ -149,7 +149,7 @@ public final class RpcQuotaThrottler {
         }
     }
 
-    private static int messages(ByteString request) {
+    private static int countMessages(ByteString request) {
         int messages = 0;
         try {
             CodedInputStream in = request.newCodedInput();

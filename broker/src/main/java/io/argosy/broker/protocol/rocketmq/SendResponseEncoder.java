@@ -26,17 +26,17 @@ final class SendResponseEncoder {
     private static final int ENTRIES_FIELD = 2;
 
     // The field numbers of SendResultEntry.
-    private static final int ENTRY_STATUS = 1;
-    private static final int ENTRY_MESSAGE_ID = 2;
-    private static final int ENTRY_TRANSACTION_ID = 3;
-    private static final int ENTRY_OFFSET = 4;
-    private static final int ENTRY_RECALL_HANDLE = 5;
+    private static final int ENTRY_STATUS_FIELD = 1;
+    private static final int ENTRY_MESSAGE_ID_FIELD = 2;
+    private static final int ENTRY_TRANSACTION_ID_FIELD = 3;
+    private static final int ENTRY_OFFSET_FIELD = 4;
+    private static final int ENTRY_RECALL_HANDLE_FIELD = 5;
 
     /**
      * The number of an extra protobuf field that tells remoting clients where a message was stored. The field has two
      * values: the queue ID, then the number that stands for the topic in message IDs.
      */
-    private static final int ENTRY_LOCATION = 1000;
+    private static final int ENTRY_LOCATION_FIELD = 1000;
 
     private static final byte[] OK = Statuses.OK.toByteArray();
 
@@ -55,7 +55,7 @@ final class SendResponseEncoder {
         int[] entryBytes = new int[count];
         int responseBytes = groupQueues == 0
                 ? 0
-                : CodedOutputStream.computeInt32Size(MessageGroupPartitioner.FIELD_NUMBER, groupQueues);
+                : CodedOutputStream.computeInt32Size(MessageGroupPartitioner.QUEUE_COUNT_FIELD_NUMBER, groupQueues);
         for (int i = 0; i < count; i++) {
             MessageResult message = messages.get(i);
             statuses[i] = message.error().isPresent()
@@ -77,12 +77,12 @@ final class SendResponseEncoder {
                 out.writeUInt32NoTag(entryBytes[i]);
                 writeEntry(out, messages.get(i), statuses[i]);
                 if (tellsQueues) {
-                    out.writeInt32(ENTRY_LOCATION, messages.get(i).queueId());
-                    out.writeInt32(ENTRY_LOCATION, messages.get(i).topicNumber());
+                    out.writeInt32(ENTRY_LOCATION_FIELD, messages.get(i).queueId());
+                    out.writeInt32(ENTRY_LOCATION_FIELD, messages.get(i).topicNumber());
                 }
             }
             if (groupQueues != 0) {
-                out.writeInt32(MessageGroupPartitioner.FIELD_NUMBER, groupQueues);
+                out.writeInt32(MessageGroupPartitioner.QUEUE_COUNT_FIELD_NUMBER, groupQueues);
             }
             out.checkNoSpaceLeft();
         } catch (IOException e) {
@@ -93,41 +93,41 @@ final class SendResponseEncoder {
     }
 
     private static int locationBytes(MessageResult message) {
-        return CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.queueId())
-                + CodedOutputStream.computeInt32Size(ENTRY_LOCATION, message.topicNumber());
+        return CodedOutputStream.computeInt32Size(ENTRY_LOCATION_FIELD, message.queueId())
+                + CodedOutputStream.computeInt32Size(ENTRY_LOCATION_FIELD, message.topicNumber());
     }
 
     private static int entryBytes(MessageResult message, byte[] status) {
-        int bytes = fieldBytes(ENTRY_STATUS, status.length)
-                + fieldBytes(ENTRY_MESSAGE_ID, message.messageId().remaining());
+        int bytes = fieldBytes(ENTRY_STATUS_FIELD, status.length)
+                + fieldBytes(ENTRY_MESSAGE_ID_FIELD, message.messageId().remaining());
         bytes += message.transactionId().isPresent()
                 ? CodedOutputStream.computeStringSize(
-                        ENTRY_TRANSACTION_ID, message.transactionId().get())
-                : fieldBytes(ENTRY_TRANSACTION_ID, message.messageId().remaining());
+                        ENTRY_TRANSACTION_ID_FIELD, message.transactionId().get())
+                : fieldBytes(ENTRY_TRANSACTION_ID_FIELD, message.messageId().remaining());
         if (message.error().isEmpty()) {
-            bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET, message.offset());
+            bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET_FIELD, message.offset());
         }
         if (message.recallHandle().isPresent()) {
             bytes += CodedOutputStream.computeStringSize(
-                    ENTRY_RECALL_HANDLE, message.recallHandle().get());
+                    ENTRY_RECALL_HANDLE_FIELD, message.recallHandle().get());
         }
         return bytes;
     }
 
     private static void writeEntry(CodedOutputStream out, MessageResult message, byte[] status) throws IOException {
         ByteBuffer id = message.messageId().slice();
-        out.writeByteArray(ENTRY_STATUS, status);
-        writeBytes(out, ENTRY_MESSAGE_ID, id);
+        out.writeByteArray(ENTRY_STATUS_FIELD, status);
+        writeBytes(out, ENTRY_MESSAGE_ID_FIELD, id);
         if (message.transactionId().isPresent()) {
-            out.writeString(ENTRY_TRANSACTION_ID, message.transactionId().get());
+            out.writeString(ENTRY_TRANSACTION_ID_FIELD, message.transactionId().get());
         } else {
-            writeBytes(out, ENTRY_TRANSACTION_ID, id.rewind());
+            writeBytes(out, ENTRY_TRANSACTION_ID_FIELD, id.rewind());
         }
         if (message.error().isEmpty()) {
-            out.writeInt64(ENTRY_OFFSET, message.offset());
+            out.writeInt64(ENTRY_OFFSET_FIELD, message.offset());
         }
         if (message.recallHandle().isPresent()) {
-            out.writeString(ENTRY_RECALL_HANDLE, message.recallHandle().get());
+            out.writeString(ENTRY_RECALL_HANDLE_FIELD, message.recallHandle().get());
         }
     }
 

@@ -24,7 +24,7 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
      * The estimated memory of an open Produce or Fetch stream, including some of the responses that gRPC buffers for
      * it.
      */
-    private static final int STREAM_BYTES = 16 << 10;
+    private static final int BYTES_PER_STREAM = 16 << 10;
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -39,7 +39,7 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
         AuthenticationResult identity = authorizer.identify(headers);
         ClientConnection connection = ClientConnection.of(call);
         if (authorizer.identityError(identity).isPresent()) {
-            connection.restrictStream();
+            connection.limitUnauthenticatedStream();
             return next.startCall(call, metadata);
         }
         connection.chargeMemoryTo(identity.user());
@@ -47,8 +47,8 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
             return next.startCall(
                     call, metadata); // Admin calls must succeed even when the session memory is exhausted.
         }
-        ByteBudget share = connection.shareOf(connection.limits().sessionBudget(), identity.user());
-        if (!share.tryReserve(STREAM_BYTES)) {
+        ByteBudget share = connection.perCallerBudgetOf(connection.limits().sessionBudget(), identity.user());
+        if (!share.tryReserve(BYTES_PER_STREAM)) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription(
                             "this caller has used up its share of the broker's session memory: close other streams"),
@@ -58,13 +58,13 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
         return new SimpleForwardingServerCallListener<>(next.startCall(call, metadata)) {
             @Override
             public void onCancel() {
-                share.release(STREAM_BYTES);
+                share.release(BYTES_PER_STREAM);
                 super.onCancel();
             }
 
             @Override
             public void onComplete() {
-                share.release(STREAM_BYTES);
+                share.release(BYTES_PER_STREAM);
                 super.onComplete();
             }
         };

@@ -52,7 +52,7 @@ public final class TransactionCheckDispatcher {
 
     private final TransactionCheckStreams producers;
     private final MonotonicScheduler timers;
-    private final AtomicInteger roundRobin = new AtomicInteger();
+    private final AtomicInteger roundRobinIndex = new AtomicInteger();
     private volatile Optional<TransactionCheckSource> source = Optional.empty();
 
     public TransactionCheckDispatcher(TransactionCheckStreams producers, MonotonicScheduler timers) {
@@ -61,7 +61,7 @@ public final class TransactionCheckDispatcher {
     }
 
     /** Sets the source of status checks. Called once at startup. */
-    public void setSource(TransactionCheckSource given) {
+    public void setCheckSource(TransactionCheckSource given) {
         source = Optional.of(given);
     }
 
@@ -74,7 +74,7 @@ public final class TransactionCheckDispatcher {
     }
 
     /** Returns the topics that have a producer connected to this replica. */
-    public Set<String> topics() {
+    public Set<String> topicsWithProducers() {
         Set<String> topics = producers.topics();
         return topics.size() <= TOPICS_MAX
                 ? topics
@@ -105,7 +105,7 @@ public final class TransactionCheckDispatcher {
     private final class Round {
 
         private final Consumer<List<Long>> onDone;
-        private final List<Long> sentTickets = new ArrayList<>();
+        private final List<Long> checkedHalfMessageTickets = new ArrayList<>();
         private Deque<ProducerQuestion> unsentChecks;
         private long lastProgressNanos = timers.nanoTime();
 
@@ -125,7 +125,7 @@ public final class TransactionCheckDispatcher {
                         ? OfferResult.BUSY
                         : offer(check, ofTopic.computeIfAbsent(topic, producers::producersOf));
                 if (offered == OfferResult.SENT) {
-                    sentTickets.add(check.getNumber());
+                    checkedHalfMessageTickets.add(check.getNumber());
                     lastProgressNanos = timers.nanoTime();
                 } else if (offered == OfferResult.BUSY) {
                     busy.add(check);
@@ -134,7 +134,7 @@ public final class TransactionCheckDispatcher {
             }
             unsentChecks = busy;
             if (unsentChecks.isEmpty() || timers.nanoTime() - lastProgressNanos >= STALL_MAX_NANOS) {
-                onDone.accept(sentTickets);
+                onDone.accept(checkedHalfMessageTickets);
             } else {
                 timers.schedule(BUSY_RETRY_NANOS, this::sendChecks);
             }
@@ -159,7 +159,7 @@ public final class TransactionCheckDispatcher {
         }
         // The status check contains the message, so the producer must still have write permission for the topic.
         AccessClaim needs = AccessClaim.forPublishing(check.getTopic());
-        int first = roundRobin.getAndIncrement() & Integer.MAX_VALUE;
+        int first = roundRobinIndex.getAndIncrement() & Integer.MAX_VALUE;
         OfferResult best = OfferResult.GONE;
         for (int i = 0; i < able.size() && best != OfferResult.SENT; i++) {
             OfferResult offered = producers.offer(able.get((first + i) % able.size()), user, command, needs);

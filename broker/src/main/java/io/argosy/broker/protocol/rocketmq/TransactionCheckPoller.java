@@ -28,13 +28,13 @@ final class TransactionCheckPoller {
 
     private final LeadershipView leadership;
     private final TransactionCheckDispatcher checkDispatcher;
-    private final Function<ReplicaId, RelayConnection> links;
+    private final Function<ReplicaId, RelayConnection> relayConnections;
     private final MonotonicScheduler timers;
 
     /** The term and leader from which the last transaction status checks came. */
-    private View sourceView = View.NONE;
+    private View leadershipAtLastCheck = View.NONE;
 
-    private List<Long> sentTickets = List.of();
+    private List<Long> checkedHalfMessageTickets = List.of();
     /**
      * The sequence number of the last transaction status check received. The next poll sends it back, because leaders
      * of older versions number their checks consecutively and expect this number.
@@ -46,11 +46,11 @@ final class TransactionCheckPoller {
     TransactionCheckPoller(
             LeadershipView leadership,
             TransactionCheckDispatcher checkDispatcher,
-            Function<ReplicaId, RelayConnection> links,
+            Function<ReplicaId, RelayConnection> relayConnections,
             MonotonicScheduler timers) {
         this.leadership = leadership;
         this.checkDispatcher = checkDispatcher;
-        this.links = links;
+        this.relayConnections = relayConnections;
         this.timers = timers;
     }
 
@@ -67,13 +67,13 @@ final class TransactionCheckPoller {
             return;
         }
         View view = leadership.view();
-        if (!view.equals(sourceView)) {
-            sourceView = view;
-            sentTickets = List.of();
+        if (!view.equals(leadershipAtLastCheck)) {
+            leadershipAtLastCheck = view;
+            checkedHalfMessageTickets = List.of();
             lastCheckNumber = 0;
         }
-        Set<String> topics = checkDispatcher.topics();
-        if (view.leader().isEmpty() || (topics.isEmpty() && sentTickets.isEmpty())) {
+        Set<String> topics = checkDispatcher.topicsWithProducers();
+        if (view.leader().isEmpty() || (topics.isEmpty() && checkedHalfMessageTickets.isEmpty())) {
             timers.schedule(PERIOD_NANOS, this::pollLeader);
             return;
         }
@@ -82,13 +82,13 @@ final class TransactionCheckPoller {
                 .setTellsAsked(true)
                 .addAllProducerTopics(topics)
                 .addAllProducers(checkDispatcher.producers(topics))
-                .addAllAsked(sentTickets)
+                .addAllAsked(checkedHalfMessageTickets)
                 .build();
         ReplicaId leader = view.leader().get();
         CompletableFuture<ClientReportAck> unused = CompletableFuture.completedFuture(report)
                 .thenCompose(told -> view.isLeader()
                         ? pollLocally(told)
-                        : links.apply(leader).report(told))
+                        : relayConnections.apply(leader).sendClientReport(told))
                 .whenComplete((ack, failure) -> timers.schedule(0, () -> onResponse(ack, failure)));
     }
 
@@ -103,11 +103,11 @@ final class TransactionCheckPoller {
 
     private void onResponse(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
         if (ack == null || ack.getNotLeader()) {
-            log.debug("could not fetch transaction status checks leader={}", sourceView.leader(), failure);
+            log.debug("could not fetch transaction status checks leader={}", leadershipAtLastCheck.leader(), failure);
             timers.schedule(PERIOD_NANOS, this::pollLeader); // The next poll reports the delivered checks again.
             return;
         }
-        sentTickets = List.of();
+        checkedHalfMessageTickets = List.of();
         List<ProducerQuestion> due = ack.getQuestionsList();
         if (due.isEmpty()) {
             timers.schedule(PERIOD_NANOS, this::pollLeader);
@@ -115,7 +115,7 @@ final class TransactionCheckPoller {
         }
         lastCheckNumber = due.get(due.size() - 1).getNumber();
         checkDispatcher.deliver(due, written -> {
-            sentTickets = written;
+            checkedHalfMessageTickets = written;
             timers.schedule(written.isEmpty() ? PERIOD_NANOS : 0, this::pollLeader);
         });
     }

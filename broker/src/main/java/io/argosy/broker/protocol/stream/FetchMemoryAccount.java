@@ -17,13 +17,13 @@ final class FetchMemoryAccount {
      * Memory is reserved in steps of this size, so that most requests need not update the counter that all streams
      * share.
      */
-    private static final int STEP_BYTES = 4 << 10;
+    private static final int RESERVATION_STEP_BYTES = 4 << 10;
 
     private final ByteBudget sessionBudget;
-    private final ByteBudget responses;
+    private final ByteBudget responseBudget;
     private long pendingBytes;
     private long reservedBytes;
-    private long unreadBytes;
+    private long unreadResponseBytes;
 
     /** @param user the user whose memory limits the stream counts against; empty for an anonymous client */
     FetchMemoryAccount(ClientConnection connection, String user) {
@@ -32,7 +32,7 @@ final class FetchMemoryAccount {
         this.sessionBudget = user.isEmpty()
                 ? connection.limits().anonymousSessionBudget()
                 : connection.limits().sessionBudget().forUser(user);
-        this.responses = connection.shareOf(connection.limits().responses(), user);
+        this.responseBudget = connection.perCallerBudgetOf(connection.limits().responseBudget(), user);
     }
 
     /**
@@ -41,8 +41,8 @@ final class FetchMemoryAccount {
      */
     boolean addRequest(FetchRequest request) {
         pendingBytes += sizeBytes(request);
-        if (pendingBytes > reservedBytes && sessionBudget.tryReserve(STEP_BYTES)) {
-            reservedBytes += STEP_BYTES;
+        if (pendingBytes > reservedBytes && sessionBudget.tryReserve(RESERVATION_STEP_BYTES)) {
+            reservedBytes += RESERVATION_STEP_BYTES;
         }
         return hasRoomForRequests();
     }
@@ -57,9 +57,9 @@ final class FetchMemoryAccount {
 
     void removeRequest(FetchRequest request) {
         pendingBytes -= sizeBytes(request);
-        if (reservedBytes - pendingBytes >= 2 * STEP_BYTES) {
-            reservedBytes -= STEP_BYTES;
-            sessionBudget.release(STEP_BYTES);
+        if (reservedBytes - pendingBytes >= 2 * RESERVATION_STEP_BYTES) {
+            reservedBytes -= RESERVATION_STEP_BYTES;
+            sessionBudget.release(RESERVATION_STEP_BYTES);
         }
     }
 
@@ -72,21 +72,21 @@ final class FetchMemoryAccount {
      * responses. All responses that it has not read yet count toward that share, on any stream or call.
      */
     boolean hasRoomForResponse() {
-        return !responses.isShareUsedUp();
+        return !responseBudget.isPerCallerLimitReached();
     }
 
-    void addUnread(long bytes) {
-        unreadBytes += bytes;
-        responses.forceReserve(bytes);
+    void addUnreadBytes(long bytes) {
+        unreadResponseBytes += bytes;
+        responseBudget.forceReserve(bytes);
     }
 
     /**
      * Resets the count of response bytes that the client has not read, and returns the old count. The caller must pass
-     * the result to {@link #releaseUnread}.
+     * the result to {@link #releaseUnreadBytes}.
      */
-    long clearUnread() {
-        long bytes = unreadBytes;
-        unreadBytes = 0;
+    long clearUnreadBytes() {
+        long bytes = unreadResponseBytes;
+        unreadResponseBytes = 0;
         return bytes;
     }
 
@@ -94,8 +94,8 @@ final class FetchMemoryAccount {
      * Releases the memory of responses. Must be called without the stream's lock, because freeing memory can resume
      * other calls that wait for it.
      */
-    void releaseUnread(long bytes) {
-        responses.release(bytes);
+    void releaseUnreadBytes(long bytes) {
+        responseBudget.release(bytes);
     }
 
     /** Releases the memory of all pending requests when the stream has ended. */

@@ -29,24 +29,26 @@ final class FetchService {
     private final BrokerServices services;
     private final ByteBudget responseBudget;
     private final Set<FetchStream> streams = ConcurrentHashMap.newKeySet();
-    private final AtomicLong unreadBytes = new AtomicLong();
+    private final AtomicLong unreadResponseBytes = new AtomicLong();
 
     private final LongAdder sentBytes = new LongAdder();
-    private final LongAdder diskBytes = new LongAdder();
+    private final LongAdder bytesSentFromDisk = new LongAdder();
 
     FetchService(BrokerServices services) {
         this.services = services;
-        this.responseBudget = services.limits().responses();
+        this.responseBudget = services.limits().responseBudget();
         ProtocolMetrics metrics = services.metrics();
-        metrics.total(
+        metrics.registerCounter(
                 "argosy.fetch.bytes", "Bytes sent on Fetch streams, which Argosy pull consumers use", sentBytes::sum);
-        metrics.total(
-                "argosy.fetch.disk.bytes", "Bytes sent on Fetch streams that had to be read from disk", diskBytes::sum);
-        metrics.gauge("argosy.fetch.streams", "Open Fetch streams", streams::size);
-        metrics.gauge(
+        metrics.registerCounter(
+                "argosy.fetch.disk.bytes",
+                "Bytes sent on Fetch streams that had to be read from disk",
+                bytesSentFromDisk::sum);
+        metrics.registerGauge("argosy.fetch.streams", "Open Fetch streams", streams::size);
+        metrics.registerGauge(
                 "argosy.fetch.waiting.bytes",
                 "Bytes of Fetch responses that are waiting for slow clients",
-                unreadBytes::get);
+                unreadResponseBytes::get);
     }
 
     ServerCall.Listener<FetchRequest> open(ServerCall<FetchRequest, OutboundFetchResponse> call, Metadata headers) {
@@ -75,13 +77,13 @@ final class FetchService {
         return services;
     }
 
-    void closed(FetchStream stream) {
+    void onStreamClosed(FetchStream stream) {
         streams.remove(stream);
     }
 
     void recordSentBytes(int bytes, boolean fromDisk) {
         sentBytes.add(bytes);
-        diskBytes.add(fromDisk ? bytes : 0);
+        bytesSentFromDisk.add(fromDisk ? bytes : 0);
     }
 
     /**
@@ -89,7 +91,7 @@ final class FetchService {
      * up, so that active readers still make progress.
      */
     int responseBytesMax() {
-        return (int) responseBudget.suggestedBytes(BatchReader.READ_BYTES_MAX, BUDGET_DIVISOR);
+        return (int) responseBudget.suggestedReservationBytes(BatchReader.READ_BYTES_MAX, BUDGET_DIVISOR);
     }
 
     /**
@@ -97,12 +99,12 @@ final class FetchService {
      * for responses. Even many stalled streams then use only part of that memory.
      */
     int streamBufferBytes() {
-        long part = responseBudget.max() / BUDGET_DIVISOR / Math.max(1, streams.size());
+        long part = responseBudget.capacityBytes() / BUDGET_DIVISOR / Math.max(1, streams.size());
         return (int) Math.max(READY_BYTES_MIN, Math.min(READY_BYTES_MAX, part));
     }
 
     /** Adds to the size of the unread responses; a negative value subtracts. */
     void addUnreadBytes(long bytes) {
-        unreadBytes.addAndGet(bytes);
+        unreadResponseBytes.addAndGet(bytes);
     }
 }

@@ -78,7 +78,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean ending;
     private boolean ended;
     private boolean inboundPaused;
-    private boolean checksMemoryLater;
+    private boolean memoryCheckScheduled;
     /** The number of requests that are delayed by a quota or by a pause of their consumer group. */
     private int throttledCount;
 
@@ -95,7 +95,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         // Only the worker that serves the request accesses the following fields.
         Optional<UserQuota> quota = Optional.empty();
         boolean throttled;
-        long slowedUntilNanos;
+        long throttledUntilNanos;
 
         Request(FetchRequest fetch, long nowNanos) {
             this.fetch = fetch;
@@ -105,7 +105,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
         void wake() {
             if (unpark(this)) {
-                schedule();
+                scheduleRun();
             }
         }
     }
@@ -146,7 +146,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 call.request(1);
             }
         }
-        schedule();
+        scheduleRun();
     }
 
     /** Replaces an oversized request with a stub that is later rejected, to bound the memory of open requests. */
@@ -162,15 +162,15 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     public void onReady() {
         long held;
         synchronized (this) {
-            held = memory.clearUnread();
+            held = memory.clearUnreadBytes();
         }
-        releaseUnread(held);
-        schedule();
+        releaseUnreadBytes(held);
+        scheduleRun();
     }
 
-    private void releaseUnread(long bytes) {
+    private void releaseUnreadBytes(long bytes) {
         fetchService.addUnreadBytes(-bytes);
-        memory.releaseUnread(bytes);
+        memory.releaseUnreadBytes(bytes);
     }
 
     @Override
@@ -180,15 +180,15 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     @Override
     public void onCancel() {
-        release();
+        releaseResources();
     }
 
     @Override
     public void onComplete() {
-        release();
+        releaseResources();
     }
 
-    private void release() {
+    private void releaseResources() {
         List<Request> waiting;
         long held;
         synchronized (this) {
@@ -196,14 +196,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             readyRequests.clear();
             waiting = List.copyOf(parkedRequests);
             parkedRequests.clear();
-            held = memory.clearUnread();
+            held = memory.clearUnreadBytes();
             memory.releaseRequests();
             timer.ifPresent(MonotonicScheduler.Handle::cancel);
         }
         waiting.forEach(request -> request.cancelWait.run());
-        releaseUnread(held);
+        releaseUnreadBytes(held);
         session.close();
-        fetchService.closed(this);
+        fetchService.onStreamClosed(this);
     }
 
     // The following methods may run on any thread.
@@ -213,10 +213,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         synchronized (this) {
             ending = true;
         }
-        schedule();
+        scheduleRun();
     }
 
-    void schedule() {
+    void scheduleRun() {
         synchronized (this) {
             if (running || (readyRequests.isEmpty() && !ending)) {
                 return;
@@ -278,13 +278,13 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         if (memory.hasRoomForResponse()) {
             return false;
         }
-        if (!checksMemoryLater) {
-            checksMemoryLater = true;
+        if (!memoryCheckScheduled) {
+            memoryCheckScheduled = true;
             timers.schedule(MEMORY_CHECK_NANOS, () -> {
                 synchronized (this) {
-                    checksMemoryLater = false;
+                    memoryCheckScheduled = false;
                 }
-                schedule();
+                scheduleRun();
             });
         }
         return true;
@@ -294,9 +294,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean serve(Request request) {
         FetchRequest fetch = request.fetch;
         try {
-            QueueName queue = new QueueName(caller.fullName(fetch.getTopic()), fetch.getQueueId());
+            QueueName queue = new QueueName(caller.namespacedName(fetch.getTopic()), fetch.getQueueId());
             Cursor cursor = session.open(caller, queue, fetch.getTopic(), fetch.getOffset());
-            if (reads.isPaused(group(fetch))) {
+            if (reads.isPaused(consumerGroupOf(fetch))) {
                 return parkIfPaused(request);
             }
             request.quota = fetchService.services().quotas().of(caller);
@@ -331,27 +331,27 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean throttle(Request request, UserQuota quota, Exhaustion exhaustion, long nowNanos) {
         if (!request.throttled) {
             request.throttled = true;
-            request.slowedUntilNanos = nowNanos + Math.max(REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
+            request.throttledUntilNanos = nowNanos + Math.max(REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
             quota.countThrottled(exhaustion.quota());
         }
-        long leftNanos = request.slowedUntilNanos - nowNanos;
+        long leftNanos = request.throttledUntilNanos - nowNanos;
         if (leftNanos <= 0) {
             throw quota.reject(exhaustion.quota());
         }
-        return serveLater(request, Math.min(leftNanos, exhaustion.nanos()));
+        return serveLater(request, Math.min(leftNanos, exhaustion.waitNanos()));
     }
 
     /**
      * Returns the full name of the consumer group that sent the fetch request, or an empty string for none. Older
      * clients omit the name from the request. It is then taken from their client session, which the leader knows.
      */
-    private String group(FetchRequest fetch) {
+    private String consumerGroupOf(FetchRequest fetch) {
         if (fetch.getGroup().isEmpty()) {
             return reads.groupOf(caller)
-                    .filter(group -> !ResourceNames.isToolGroup(group))
+                    .filter(group -> !ResourceNames.isToolConsumerGroup(group))
                     .orElse("");
         }
-        return ResourceNames.isToolGroup(fetch.getGroup()) ? "" : caller.fullName(fetch.getGroup());
+        return ResourceNames.isToolConsumerGroup(fetch.getGroup()) ? "" : caller.namespacedName(fetch.getGroup());
     }
 
     /** Handles a fetch request of a paused consumer group like a long poll on a queue without new messages. */
@@ -376,7 +376,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                 }
                 readyRequests.add(request);
             }
-            schedule();
+            scheduleRun();
         });
         return true;
     }
@@ -385,7 +385,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         FetchRequest fetch = request.fetch;
         int bytesMax = Math.min(
                 fetch.getBytesMax() <= 0 ? Integer.MAX_VALUE : fetch.getBytesMax(), fetchService.responseBytesMax());
-        var response = new OutboundFetchResponse.Builder(caller.fullName(fetch.getTopic()), group(fetch));
+        var response =
+                new OutboundFetchResponse.Builder(caller.namespacedName(fetch.getTopic()), consumerGroupOf(fetch));
         BatchReader.Result result = cursor.read(bytesMax, response).orElse(null);
         if (result == null) {
             return false;
@@ -446,10 +447,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         timer.ifPresent(MonotonicScheduler.Handle::cancel);
         timerAtNanos = atNanos;
-        timer = Optional.of(timers.schedule(leftNanos, this::expireParked));
+        timer = Optional.of(timers.schedule(leftNanos, this::expireParkedRequests));
     }
 
-    private void expireParked() {
+    private void expireParkedRequests() {
         List<Request> expired = new ArrayList<>();
         synchronized (this) {
             timer = Optional.empty();
@@ -472,7 +473,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             }
         }
         expired.forEach(request -> request.cancelWait.run());
-        schedule();
+        scheduleRun();
     }
 
     private boolean send(Request request, OutboundFetchResponse response) {
@@ -483,7 +484,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             }
             memory.removeRequest(request.fetch);
             if (!call.isReady()) {
-                memory.addUnread(response.sizeBytes());
+                memory.addUnreadBytes(response.sizeBytes());
                 fetchService.addUnreadBytes(response.sizeBytes());
             }
             if (inboundPaused && memory.hasRoomForRequests()) {

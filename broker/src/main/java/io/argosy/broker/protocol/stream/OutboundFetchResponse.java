@@ -27,15 +27,15 @@ final class OutboundFetchResponse {
     private static final int LENGTH_DELIMITED = 2;
     private static final int SCRATCH_BYTES = 8 << 10;
 
-    private final byte[] head;
+    private final byte[] header;
     private final List<Part> parts;
     private final int sizeBytes;
 
     @SuppressWarnings("ArrayRecordComponent") // The array is written once and never compared.
-    private record Part(byte[] head, @Nullable MessageEntry entry) {}
+    private record Part(byte[] header, @Nullable MessageEntry entry) {}
 
-    private OutboundFetchResponse(byte[] head, List<Part> parts, int sizeBytes) {
-        this.head = head;
+    private OutboundFetchResponse(byte[] header, List<Part> parts, int sizeBytes) {
+        this.header = header;
         this.parts = parts;
         this.sizeBytes = sizeBytes;
     }
@@ -137,13 +137,13 @@ final class OutboundFetchResponse {
     }
 
     private void writeTo(OutputStream target) throws IOException {
-        target.write(head);
+        target.write(header);
         if (parts.isEmpty()) {
             return;
         }
         byte[] scratch = new byte[Math.min(SCRATCH_BYTES, sizeBytes)];
         for (Part part : parts) {
-            target.write(part.head);
+            target.write(part.header);
             if (part.entry != null) {
                 part.entry.writeTo(target, scratch);
             }

@@ -40,7 +40,7 @@ public final class ProduceFetchService implements ClientProtocol {
                     getFetchMethod().getRequestMarshaller(), new Marshaller())
             .build();
 
-    private static final MethodDescriptor<InboundProduceRequest, ProduceResponse> FORWARDED_PRODUCE =
+    private static final MethodDescriptor<InboundProduceRequest, ProduceResponse> FORWARDED_PRODUCE_METHOD =
             PRODUCE_SERVER.toBuilder()
                     .setFullMethodName(
                             ProduceRelayGrpc.getForwardProduceMethod().getFullMethodName())
@@ -70,19 +70,21 @@ public final class ProduceFetchService implements ClientProtocol {
     private ProduceFetchService(BrokerServices services, ProduceLimits streamLimits, ComponentLifecycle lifecycle) {
         this.services = services;
         this.fetchService = new FetchService(services);
-        this.relays = lifecycle.add("produce relays", new ProduceRelayConnections(services.peers(), services.prover()));
+        this.relays = lifecycle.add(
+                "produce relays", new ProduceRelayConnections(services.peerAddressLookup(), services.prover()));
         this.streamLimits = streamLimits;
         this.requestBudget = services.limits().requestBudget();
         ProtocolMetrics metrics = services.metrics();
         this.meter = metrics.requestMeter("Produce");
-        metrics.gauge(
+        metrics.registerGauge(
                 "argosy.produce.bytes",
                 "Bytes of batches from Argosy Java producers that are not acknowledged yet",
                 inFlightBytes::get);
         MonotonicScheduler timers = services.timers();
         this.owners = new ProducerIdOwnership(timers::nanoTime);
         this.decompression = new DecompressionRateLimiter(timers::nanoTime);
-        services.leadership().onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::drain)));
+        services.leadership()
+                .onChange(() -> timers.schedule(0, () -> streams.forEach(ProduceStream::dispatchQueuedRequests)));
     }
 
     @Override
@@ -105,7 +107,7 @@ public final class ProduceFetchService implements ClientProtocol {
     @Override
     public List<ServerServiceDefinition> relayServices() {
         return List.of(ServerServiceDefinition.builder(ProduceRelayGrpc.SERVICE_NAME)
-                .addMethod(FORWARDED_PRODUCE, (call, headers) -> {
+                .addMethod(FORWARDED_PRODUCE_METHOD, (call, headers) -> {
                     String address = Objects.requireNonNullElse(headers.get(CLIENT_ADDRESS), "");
                     ClientConnection connection = ClientConnection.forwarded(services.limits(), address);
                     return open(call, fetchService.caller(connection, headers), true);
@@ -125,7 +127,7 @@ public final class ProduceFetchService implements ClientProtocol {
     }
 
     /** Opens the stream on which this follower forwards a client's produce requests to the leader. */
-    void connect(ProduceForwarder forwarder, StreamClientIdentity caller) {
+    void openForwardingStreamToLeader(ProduceForwarder forwarder, StreamClientIdentity caller) {
         Metadata headers = caller.headers().toMetadata(caller.connection().encrypted());
         // Tell the leader when the client opened its stream, which can be days ago. The leader checks the timestamp of
         // the client's signature against that time, instead of the current time.
@@ -205,7 +207,7 @@ public final class ProduceFetchService implements ClientProtocol {
         return true;
     }
 
-    void release(String user, int bytes) {
+    void releaseMemory(String user, int bytes) {
         inFlightBytes.addAndGet(-bytes);
         requestBudget.forUser(user).release(bytes);
     }

@@ -18,18 +18,20 @@ public final class ProduceRelayConnections implements AutoCloseable {
 
     private static final int RESPONSE_BYTES_MAX = 4 << 20;
 
-    private final Function<ReplicaId, Optional<InetSocketAddress>> peers;
+    private final Function<ReplicaId, Optional<InetSocketAddress>> peerAddressLookup;
     private final PeerChannels channels;
 
-    /** @param peers resolves the peer port addresses of the other replicas */
-    public ProduceRelayConnections(Function<ReplicaId, Optional<InetSocketAddress>> peers, PeerProver prover) {
-        this.peers = peers;
-        this.channels = prover.channels(RESPONSE_BYTES_MAX);
+    /** @param peerAddressLookup resolves the peer port addresses of the other replicas */
+    public ProduceRelayConnections(
+            Function<ReplicaId, Optional<InetSocketAddress>> peerAddressLookup, PeerProver prover) {
+        this.peerAddressLookup = peerAddressLookup;
+        this.channels = prover.newPeerChannels(RESPONSE_BYTES_MAX);
     }
 
     /** Returns the channel to a replica, after authenticating with the cluster secret. */
     CompletableFuture<Channel> authenticatedChannel(ReplicaId replica) {
-        return peers.apply(replica)
+        return peerAddressLookup
+                .apply(replica)
                 .map(channels::authenticatedChannel)
                 .orElseGet(() -> CompletableFuture.failedFuture(Status.UNAVAILABLE
                         .withDescription("no connection to replica " + replica)

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * leader, and the client is redirected if another replica is the leader. If the leader has the same client address as
  * this replica, a redirect would not help, so the batches are forwarded to the leader instead (ADR 50).
  *
- * <p>Only {@link #drain} dispatches batches, one step at a time through a {@link SerialRunner}. A request gets its
+ * <p>Only {@link #dispatchQueuedRequests} dispatches batches, one step at a time through a {@link SerialRunner}. A request gets its
  * response when all its batches have an outcome, and counts as in flight until then. While too many bytes are in
  * flight, the stream stops reading, which closes the client's flow-control window.
  */
@@ -51,7 +51,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private final ServerCall<InboundProduceRequest, ProduceResponse> call;
     private final StreamClientIdentity caller;
     /** The user who is charged for this stream's memory. Fixed, because revoking a key changes the identity. */
-    private final String chargedUser;
+    private final String quotaUser;
 
     /** Whether a follower forwards this stream, which is then not forwarded again. */
     private final boolean forwarded;
@@ -62,12 +62,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
     private final Deque<Request> queuedRequests = new ArrayDeque<>();
-    private MonotonicScheduler.@Nullable Handle holdTimer;
+    private MonotonicScheduler.@Nullable Handle requestWaitTimer;
     private @Nullable ProduceForwarder forwarder;
     private long inFlightBytes;
     private int inFlightRequests;
     private boolean paused;
-    private long waitingBytes;
+    private long queuedBytes;
     /**
      * The user and the rate quota that currently delay this stream's requests; empty if the stream is not throttled.
      * Each user may have only a limited number of bytes delayed. While this field is set, all queued requests count
@@ -76,7 +76,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private Optional<Throttling> throttling = Optional.empty();
 
     /** The producer ID of the stream's batches. A client normally uses only one. */
-    private volatile long producer;
+    private volatile long claimedProducerId;
 
     private boolean producerRegistered;
 
@@ -107,7 +107,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         this.call = call;
         this.caller = caller;
         this.forwarded = forwarded;
-        this.chargedUser = caller.identity().user();
+        this.quotaUser = caller.identity().user();
         this.service = service;
         this.broker = broker;
     }
@@ -120,19 +120,20 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     @Override
     public void onMessage(InboundProduceRequest in) {
         int sizeBytes = in.bytes().length;
-        caller.connection().enableLargeFramesFor(chargedUser, sizeBytes);
-        Request request =
-                new Request(in, caller.fullName(in.topic()), broker.timers().nanoTime(), ProduceResponse.newBuilder());
+        caller.connection().enableLargeFramesFor(quotaUser, sizeBytes);
+        Request request = new Request(
+                in, caller.namespacedName(in.topic()), broker.timers().nanoTime(), ProduceResponse.newBuilder());
         synchronized (this) {
             if (ended) {
                 return;
             }
-            if (throttling.isPresent() && !throttling.get().user.mayWait(sizeBytes, service.throttledBytesMax())) {
+            if (throttling.isPresent()
+                    && !throttling.get().user.tryReserveThrottledBytes(sizeBytes, service.throttledBytesMax())) {
                 rejectNow(request, throttling.get().user.reject(throttling.get().quota));
                 return;
             }
-            if (!service.reserveMemory(chargedUser, sizeBytes)) {
-                throttling.ifPresent(current -> current.user.onWaitEnded(sizeBytes));
+            if (!service.reserveMemory(quotaUser, sizeBytes)) {
+                throttling.ifPresent(current -> current.user.releaseThrottledBytes(sizeBytes));
                 rejectNow(
                         request,
                         new BrokerError(ErrorCode.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
@@ -141,27 +142,27 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             inFlightBytes += sizeBytes;
             inFlightRequests++;
             queuedRequests.add(request);
-            waitingBytes += sizeBytes;
+            queuedBytes += sizeBytes;
             if (inFlightBytes < service.streamLimits().streamBytesMax()) {
                 call.request(1);
             } else {
                 paused = true;
             }
         }
-        drain();
+        dispatchQueuedRequests();
     }
 
     /** Rejects all batches of a request that exceeds a memory limit. */
     private void rejectNow(Request request, BrokerError error) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
-            add(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(error.code()), error.text(), ""));
+            addOutcome(request, errorOutcome(request, ordinal, ErrorStatusMapper.code(error.code()), error.text(), ""));
         }
         call.sendMessage(request.outcomes.build());
         call.request(1);
     }
 
     /** Dispatches all requests that can be dispatched now. Call this after any change that may allow a dispatch. */
-    void drain() {
+    void dispatchQueuedRequests() {
         runner.run();
     }
 
@@ -178,21 +179,21 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         }
         Request first = queuedRequests.peek();
         if (first == null) {
-            cancelHoldTimer();
+            cancelRequestWaitTimer();
             return Optional.empty();
         }
         long nowNanos = broker.timers().nanoTime();
         long holdNanos =
                 first.arrivalNanos + service.streamLimits().leaderWaitMax().toNanos() - nowNanos;
         if (!view.isLeader() && view.leader().isEmpty() && holdNanos > 0) {
-            startHoldTimer(holdNanos);
+            startRequestWaitTimer(holdNanos);
             return Optional.empty();
         }
         Optional<UserQuota> quota = view.isLeader() ? broker.quotas().of(caller) : Optional.empty();
         if (quota.isPresent()) {
             return enforceQuota(quota.get(), first, holdNanos, nowNanos);
         }
-        removeFirst();
+        removeFirstRequest();
         if (!view.isLeader() && !forwarded && view.leader().isPresent()) {
             ReplicaId leader = view.leader().get();
             if (old != null || service.sharesAddressWith(leader)) {
@@ -212,7 +213,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         forwarder = current;
         return () -> {
             if (opens) {
-                service.connect(current, caller);
+                service.openForwardingStreamToLeader(current, caller);
             }
             Optional<UserQuota> quota = broker.quotas().of(caller);
             if (quota.isPresent() && !quota.get().admitsConnection(caller.connection())) {
@@ -235,23 +236,23 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         if (exhaustion.isPresent()
                 && holdNanos > 0
                 && tryThrottle(quota, exhaustion.get().quota())) {
-            cancelHoldTimer();
-            startHoldTimer(Math.min(holdNanos, exhaustion.get().nanos()));
+            cancelRequestWaitTimer();
+            startRequestWaitTimer(Math.min(holdNanos, exhaustion.get().waitNanos()));
             return Optional.empty();
         }
-        removeFirst();
+        removeFirstRequest();
         if (exhaustion.isPresent()) {
             BrokerError error = quota.reject(exhaustion.get().quota());
             return Optional.of(() -> failAllBatches(first, batch -> batch.reject(error)));
         }
-        quota.charge(TrafficDirection.IN, messages(first.in), first.in.bytes().length, nowNanos);
+        quota.charge(TrafficDirection.IN, countMessages(first.in), first.in.bytes().length, nowNanos);
         return Optional.of(() -> dispatch(first, true));
     }
 
     /** Makes the stream's requests wait for a quota. Returns false if the user has too many bytes waiting. */
     private boolean tryThrottle(UserQuota user, Quota quota) {
         if (throttling.isEmpty()) {
-            if (!user.mayWait(waitingBytes, service.throttledBytesMax())) {
+            if (!user.tryReserveThrottledBytes(queuedBytes, service.throttledBytesMax())) {
                 return false;
             }
             user.countThrottled(quota);
@@ -260,39 +261,39 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         return true;
     }
 
-    private void removeFirst() {
+    private void removeFirstRequest() {
         stopThrottling();
-        waitingBytes -= queuedRequests.remove().in.bytes().length;
+        queuedBytes -= queuedRequests.remove().in.bytes().length;
     }
 
     private void stopThrottling() {
-        throttling.ifPresent(current -> current.user.onWaitEnded(waitingBytes));
+        throttling.ifPresent(current -> current.user.releaseThrottledBytes(queuedBytes));
         throttling = Optional.empty();
     }
 
-    private static long messages(InboundProduceRequest in) {
+    private static long countMessages(InboundProduceRequest in) {
         return in.batches().stream()
-                .mapToLong(batch -> CompactBatch.declaredCount(in.bytes(), batch.offset(), batch.sizeBytes()))
+                .mapToLong(batch -> CompactBatch.declaredMessageCount(in.bytes(), batch.offset(), batch.sizeBytes()))
                 .sum();
     }
 
-    private void startHoldTimer(long nanos) {
-        if (holdTimer == null) {
-            holdTimer = broker.timers().schedule(nanos, this::onHoldExpired);
+    private void startRequestWaitTimer(long nanos) {
+        if (requestWaitTimer == null) {
+            requestWaitTimer = broker.timers().schedule(nanos, this::onRequestWaitExpired);
         }
     }
 
-    private void onHoldExpired() {
+    private void onRequestWaitExpired() {
         synchronized (this) {
-            holdTimer = null;
+            requestWaitTimer = null;
         }
-        drain();
+        dispatchQueuedRequests();
     }
 
-    private void cancelHoldTimer() {
-        if (holdTimer != null) {
-            holdTimer.cancel();
-            holdTimer = null;
+    private void cancelRequestWaitTimer() {
+        if (requestWaitTimer != null) {
+            requestWaitTimer.cancel();
+            requestWaitTimer = null;
         }
     }
 
@@ -330,11 +331,11 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                             + CompactBatch.BODIES_BYTES_MAX + " are allowed"));
         }
         DecompressionRateLimiter decompression = service.decompression();
-        if (bodiesBytes > decompression.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
+        if (bodiesBytes > decompression.allowedBytes(quotaUser, caller.connection(), in.bytes().length)) {
             return Optional.of(
                     new BrokerError(ErrorCode.TOO_MANY_REQUESTS, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT));
         }
-        decompression.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
+        decompression.charge(quotaUser, caller.connection(), in.bytes().length, bodiesBytes);
         return Optional.empty();
     }
 
@@ -348,7 +349,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         BatchCompletion completion = new BatchCompletion(request, ordinal);
         BatchRange batch = completion.batch;
         long producerId = completion.producerId();
-        if (producerId != 0 && producerId != producer && service.owners().isOwnedByOtherUser(producerId, user())) {
+        if (producerId != 0
+                && producerId != claimedProducerId
+                && service.owners().isOwnedByOtherUser(producerId, user())) {
             completion.reject(
                     ErrorCode.FORBIDDEN,
                     "the batch has a producer ID that belongs to another user: close this producer and create a new one");
@@ -376,13 +379,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private void claimProducerId(long producerId) {
         String user = user();
         synchronized (this) {
-            if (ended || producer == producerId) {
+            if (ended || claimedProducerId == producerId) {
                 return;
             }
             boolean claimed = service.owners().claim(producerId, user);
             if (claimed || user.isEmpty()) {
                 releaseProducerId();
-                producer = producerId;
+                claimedProducerId = producerId;
                 producerRegistered = claimed;
             }
         }
@@ -391,7 +394,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private void releaseProducerId() {
         if (producerRegistered) {
             producerRegistered = false;
-            service.owners().release(producer);
+            service.owners().release(claimedProducerId);
         }
     }
 
@@ -434,13 +437,13 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
         /** Returns the producer ID in the batch; 0 if it has none. */
         long producerId() {
-            return CompactBatch.declaredProducer(request.in.bytes(), batch.offset(), batch.sizeBytes());
+            return CompactBatch.declaredProducerId(request.in.bytes(), batch.offset(), batch.sizeBytes());
         }
 
         @Override
         public void complete(Long baseOffset) {
             long producerId = producerId();
-            if (producerId != 0 && producerId != producer) {
+            if (producerId != 0 && producerId != claimedProducerId) {
                 claimProducerId(producerId);
             }
             Optional<TopicView> topic = broker.topics().topic(request.topic);
@@ -486,7 +489,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
         /** A batch cannot be cancelled, because its memory is released only once it has succeeded or failed. */
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return false;
         }
 
@@ -503,7 +506,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 .build();
     }
 
-    private void add(Request request, ProduceOutcome outcome) {
+    private void addOutcome(Request request, ProduceOutcome outcome) {
         request.outcomes.addOutcomes(outcome);
         recordMetrics(request, outcome);
     }
@@ -513,7 +516,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void finishRequest(InboundProduceRequest in) {
-        service.release(chargedUser, in.bytes().length);
+        service.releaseMemory(quotaUser, in.bytes().length);
         inFlightBytes -= in.bytes().length;
         inFlightRequests--;
     }
@@ -552,7 +555,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private void markEnded() {
         ended = true;
         releaseProducerId();
-        cancelHoldTimer();
+        cancelRequestWaitTimer();
         if (forwarder != null) {
             forwarder.close();
         }

@@ -22,7 +22,7 @@ final class ProducerIdOwnership {
      */
     private static final int PRODUCERS_MAX = 1_000_000;
 
-    private static final long CLEANUP_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long CLEANUP_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final class Owner {
         final String user;
@@ -56,7 +56,7 @@ final class ProducerIdOwnership {
      */
     synchronized boolean claim(long producer, String user) {
         long now = nanoClock.getAsLong();
-        if (now - lastSweepNanos >= CLEANUP_NANOS) {
+        if (now - lastSweepNanos >= CLEANUP_INTERVAL_NANOS) {
             lastSweepNanos = now;
             owners.values().removeIf(owner -> owner.streamCount == 0 && isExpired(now - owner.releasedNanos));
         }
@@ -76,7 +76,7 @@ final class ProducerIdOwnership {
      * that its owner can be forgotten too.
      */
     private static boolean isExpired(long nanos) {
-        return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
+        return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.DEDUP_WINDOW_MILLIS);
     }
 
     synchronized void release(long producer) {

@@ -20,12 +20,12 @@ record StreamClientIdentity(
         implements Caller {
 
     /** Returns the full name, with its namespace, of a topic or consumer group that the client names. */
-    String fullName(String name) {
+    String namespacedName(String name) {
         return namespaces.get().fullName(headers.namespace(), name);
     }
 
     @Override
-    public String localName(String topic) {
+    public String clientVisibleTopicName(String topic) {
         return Namespaces.stripPrefix(namespaces.get().isolated(headers.namespace()), topic);
     }
 

@@ -35,14 +35,14 @@ public final class AuditLog implements CommandApplier {
      */
     public static final int EVENTS_MAX = 10_000;
 
-    private static final byte[] PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
 
     // The possible last bytes of a key in the stored audit log. The byte tells whether the row holds an event or the
     // event's outcome. It also tells whether the event has a bucket, which is a category with its own retention limit.
-    private static final byte EVENT_PART = 0;
-    private static final byte OUTCOME_PART = 1;
-    private static final byte EVENT_IN_BUCKET = 2;
-    private static final byte OUTCOME_IN_BUCKET = 3;
+    private static final byte EVENT_ROW_TYPE = 0;
+    private static final byte OUTCOME_ROW_TYPE = 1;
+    private static final byte BUCKETED_EVENT_ROW_TYPE = 2;
+    private static final byte BUCKETED_OUTCOME_ROW_TYPE = 3;
 
     private static final byte[] NO_BUCKET = {};
 
@@ -54,18 +54,18 @@ public final class AuditLog implements CommandApplier {
      */
     public record AuditEvent(long number, long millis, ByteBuffer details, Optional<ByteBuffer> outcome) {}
 
-    private final StoreWriteBuffer rows = new StoreWriteBuffer(Family.META);
+    private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.META);
     /**
      * The audit event numbers in each bucket, oldest first. A bucket is a category of events with its own retention
      * limit.
      */
-    private final Map<String, Deque<Long>> buckets = new HashMap<>();
+    private final Map<String, Deque<Long>> eventNumbersByBucket = new HashMap<>();
 
     private final Set<Long> bucketedEventNumbers = new HashSet<>();
     private final StateStore store;
     private long lastEventNumber;
     /** The number of the newest audit event in the old format, in which events have no bucket (retention category). */
-    private long lastUnbucketed;
+    private long lastUnbucketedEventNumber;
 
     public AuditLog(StateStore store) {
         this.store = store;
@@ -75,16 +75,16 @@ public final class AuditLog implements CommandApplier {
     @Override
     public void reload(StateStore from) {
 
-        rows.clear();
-        buckets.clear();
+        pendingWrites.clear();
+        eventNumbersByBucket.clear();
         bucketedEventNumbers.clear();
         lastEventNumber = 0;
-        lastUnbucketed = 0;
-        from.scan(Family.META, key(0, EVENT_PART), key(Long.MAX_VALUE, EVENT_PART), (key, value) -> {
-            lastEventNumber = numberOf(key);
-            if (partOf(key) == EVENT_PART) {
-                lastUnbucketed = lastEventNumber;
-            } else if (partOf(key) == EVENT_IN_BUCKET) {
+        lastUnbucketedEventNumber = 0;
+        from.scan(Family.META, key(0, EVENT_ROW_TYPE), key(Long.MAX_VALUE, EVENT_ROW_TYPE), (key, value) -> {
+            lastEventNumber = eventNumberOf(key);
+            if (rowTypeOf(key) == EVENT_ROW_TYPE) {
+                lastUnbucketedEventNumber = lastEventNumber;
+            } else if (rowTypeOf(key) == BUCKETED_EVENT_ROW_TYPE) {
                 addToBucket(readBucket(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), lastEventNumber);
             }
             return true;
@@ -96,7 +96,7 @@ public final class AuditLog implements CommandApplier {
      * bucket.
      */
     private Deque<Long> addToBucket(String room, long number) {
-        Deque<Long> held = buckets.computeIfAbsent(room, name -> new ArrayDeque<>());
+        Deque<Long> held = eventNumbersByBucket.computeIfAbsent(room, name -> new ArrayDeque<>());
         held.add(number);
         bucketedEventNumbers.add(number);
         return held;
@@ -109,7 +109,7 @@ public final class AuditLog implements CommandApplier {
 
     /** Records an audit event or its outcome, and returns the event's number. */
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         RecordAuditEvent details = RecordAuditEvent.decode(payload);
         if (details.eventNumber() != RecordAuditEvent.NEW_EVENT) {
             // Store the outcome of an action only if its audit event is still retained; the event may have been
@@ -117,17 +117,17 @@ public final class AuditLog implements CommandApplier {
             long number =
                     details.eventNumber() == RecordAuditEvent.LATEST_EVENT ? lastEventNumber : details.eventNumber();
             if (bucketedEventNumbers.contains(number)) {
-                put(number, OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, details.content());
-            } else if (number > lastUnbucketed - EVENTS_MAX && number <= lastUnbucketed) {
-                put(number, OUTCOME_PART, entryTimeMillis, NO_BUCKET, details.content());
+                put(number, BUCKETED_OUTCOME_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
+            } else if (number > lastUnbucketedEventNumber - EVENTS_MAX && number <= lastUnbucketedEventNumber) {
+                put(number, OUTCOME_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
             }
             return number;
         }
         lastEventNumber++;
         if (details.bucket().isEmpty()) {
-            lastUnbucketed = lastEventNumber;
-            put(lastEventNumber, EVENT_PART, entryTimeMillis, NO_BUCKET, details.content());
-            evict(lastEventNumber - EVENTS_MAX, EVENT_PART, OUTCOME_PART);
+            lastUnbucketedEventNumber = lastEventNumber;
+            put(lastEventNumber, EVENT_ROW_TYPE, entryTimeMillis, NO_BUCKET, details.content());
+            evict(lastEventNumber - EVENTS_MAX, EVENT_ROW_TYPE, OUTCOME_ROW_TYPE);
             return lastEventNumber;
         }
         byte[] name = details.bucket().getBytes(StandardCharsets.UTF_8);
@@ -135,12 +135,12 @@ public final class AuditLog implements CommandApplier {
                 .putShort((short) name.length)
                 .put(name)
                 .array();
-        put(lastEventNumber, EVENT_IN_BUCKET, entryTimeMillis, room, details.content());
+        put(lastEventNumber, BUCKETED_EVENT_ROW_TYPE, entryTimeMillis, room, details.content());
         Deque<Long> held = addToBucket(details.bucket(), lastEventNumber);
-        while (held.size() > details.capacity()) {
+        while (held.size() > details.bucketCapacity()) {
             long oldest = held.remove();
             bucketedEventNumbers.remove(oldest);
-            evict(oldest, EVENT_IN_BUCKET, OUTCOME_IN_BUCKET);
+            evict(oldest, BUCKETED_EVENT_ROW_TYPE, BUCKETED_OUTCOME_ROW_TYPE);
         }
         return lastEventNumber;
     }
@@ -151,19 +151,19 @@ public final class AuditLog implements CommandApplier {
                 .put(room)
                 .put(content.duplicate())
                 .array();
-        rows.put(key(number, part), value);
+        pendingWrites.put(key(number, part), value);
     }
 
     private void evict(long number, byte details, byte outcome) {
         if (number > 0) {
-            rows.delete(key(number, details));
-            rows.delete(key(number, outcome));
+            pendingWrites.delete(key(number, details));
+            pendingWrites.delete(key(number, outcome));
         }
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
-        rows.drainTo(batch);
+    public void writeChanges(StateStore.Batch batch) {
+        pendingWrites.drainTo(batch);
     }
 
     /** Returns the newest audit events first, without filtering by content. */
@@ -182,25 +182,26 @@ public final class AuditLog implements CommandApplier {
         ByteBuffer[] outcome = {null};
         store.scanBackwards(
                 Family.META,
-                key(0, EVENT_PART),
-                key(before == 0 ? Long.MAX_VALUE : before, EVENT_PART),
+                key(0, EVENT_ROW_TYPE),
+                key(before == 0 ? Long.MAX_VALUE : before, EVENT_ROW_TYPE),
                 (key, value) -> {
                     ByteBuffer row = ByteBuffer.wrap(value);
                     long millis = row.getLong();
-                    byte part = partOf(key);
-                    if (part == OUTCOME_PART || part == OUTCOME_IN_BUCKET) {
+                    byte part = rowTypeOf(key);
+                    if (part == OUTCOME_ROW_TYPE || part == BUCKETED_OUTCOME_ROW_TYPE) {
                         outcome[0] = row.slice().asReadOnlyBuffer();
                         return true;
                     }
                     if (millis < sinceMillis) {
                         return false;
                     }
-                    if (part == EVENT_IN_BUCKET) {
+                    if (part == BUCKETED_EVENT_ROW_TYPE) {
                         readBucket(row);
                     }
                     ByteBuffer content = row.slice().asReadOnlyBuffer();
                     if (wanted.test(content)) {
-                        changes.add(new AuditEvent(numberOf(key), millis, content, Optional.ofNullable(outcome[0])));
+                        changes.add(
+                                new AuditEvent(eventNumberOf(key), millis, content, Optional.ofNullable(outcome[0])));
                     }
                     outcome[0] = null;
                     return changes.size() < max;
@@ -219,18 +220,18 @@ public final class AuditLog implements CommandApplier {
     }
 
     private static byte[] key(long number, byte part) {
-        return ByteBuffer.allocate(PREFIX.length + Long.BYTES + 1)
-                .put(PREFIX)
+        return ByteBuffer.allocate(KEY_PREFIX.length + Long.BYTES + 1)
+                .put(KEY_PREFIX)
                 .putLong(number)
                 .put(part)
                 .array();
     }
 
-    private static long numberOf(byte[] key) {
-        return ByteBuffer.wrap(key).getLong(PREFIX.length);
+    private static long eventNumberOf(byte[] key) {
+        return ByteBuffer.wrap(key).getLong(KEY_PREFIX.length);
     }
 
-    private static byte partOf(byte[] key) {
+    private static byte rowTypeOf(byte[] key) {
         return key[key.length - 1];
     }
 }

@@ -12,7 +12,7 @@ import java.util.UUID;
 /**
  * An immutable value of the replicated backup state. Times are in epoch milliseconds.
  *
- * @param window how far back the backup must be restorable
+ * @param restoreWindow how far back the backup must be restorable
  * @param sinceMillis when backup was enabled, disabled or reset, or the broker group was restored; 0 if never
  * @param startIndex the last log entry that retention may delete without causing a gap, even if the current timeline
  *     lacks it. It was written before the backup was enabled, or was backed up before a reset.
@@ -24,20 +24,29 @@ import java.util.UUID;
  */
 public record BackupState(
         Mode mode,
-        Duration window,
+        Duration restoreWindow,
         long sinceMillis,
         long startIndex,
         Optional<BackupTimeline> timeline,
-        Optional<Fork> parent,
+        Optional<TimelineFork> parent,
         BackupProgress progress,
         List<Gap> gaps,
         long gapsTotal,
         long graceUntilMillis) {
 
-    public static final Duration WINDOW_DEFAULT = Duration.ofDays(7);
+    public static final Duration RESTORE_WINDOW_DEFAULT = Duration.ofDays(7);
 
     static final BackupState INITIAL = new BackupState(
-            Mode.OFF, WINDOW_DEFAULT, 0, 0, Optional.empty(), Optional.empty(), BackupProgress.NONE, List.of(), 0, 0);
+            Mode.OFF,
+            RESTORE_WINDOW_DEFAULT,
+            0,
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            BackupProgress.NONE,
+            List.of(),
+            0,
+            0);
 
     public BackupState {
         gaps = List.copyOf(gaps);
@@ -87,7 +96,7 @@ public record BackupState(
      * @param usable whether the new timeline may reuse the parent's objects; false if the backup was reset or disabled
      *     in between
      */
-    public record Fork(UUID timeline, long index, boolean usable) {}
+    public record TimelineFork(UUID timeline, long index, boolean usable) {}
 
     /**
      * Log entries that retention deleted before the backup had confirmed them.
@@ -107,9 +116,9 @@ public record BackupState(
      * Returns where a new backup timeline would branch off: at the last backed-up entry of the current timeline. If
      * nothing has been written to the current timeline yet, returns that timeline's own branch point.
      */
-    public Optional<Fork> nextFork() {
+    public Optional<TimelineFork> nextFork() {
         return timeline.filter(current -> progress.recordNumber() > 0)
-                .map(current -> new Fork(current.id(), progress.archivedIndex(), true))
+                .map(current -> new TimelineFork(current.id(), progress.archivedIndex(), true))
                 .or(() -> parent);
     }
 
@@ -119,39 +128,66 @@ public record BackupState(
 
     BackupState withGraceUntil(long next) {
         return new BackupState(
-                mode, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, next);
+                mode, restoreWindow, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, next);
     }
 
     BackupState withMode(Mode next) {
         return new BackupState(
-                next, window, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
+                next,
+                restoreWindow,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                progress,
+                gaps,
+                gapsTotal,
+                graceUntilMillis);
     }
 
-    BackupState withWindow(Duration next) {
+    BackupState withRestoreWindow(Duration next) {
         return new BackupState(
                 mode, next, sinceMillis, startIndex, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
     }
 
     BackupState withStartIndex(long next) {
         return new BackupState(
-                mode, window, sinceMillis, next, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
+                mode, restoreWindow, sinceMillis, next, timeline, parent, progress, gaps, gapsTotal, graceUntilMillis);
     }
 
     BackupState withProgress(BackupProgress next) {
         return new BackupState(
-                mode, window, sinceMillis, startIndex, timeline, parent, next, gaps, gapsTotal, graceUntilMillis);
+                mode,
+                restoreWindow,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                next,
+                gaps,
+                gapsTotal,
+                graceUntilMillis);
     }
 
     BackupState withGaps(List<Gap> next, long total) {
         return new BackupState(
-                mode, window, sinceMillis, startIndex, timeline, parent, progress, next, total, graceUntilMillis);
+                mode,
+                restoreWindow,
+                sinceMillis,
+                startIndex,
+                timeline,
+                parent,
+                progress,
+                next,
+                total,
+                graceUntilMillis);
     }
 
     /** Returns a copy with the given backup timeline, and with the backup progress reset. */
-    BackupState withTimeline(Optional<BackupTimeline> next, Optional<Fork> from, long nowMillis) {
+    BackupState withTimeline(Optional<BackupTimeline> next, Optional<TimelineFork> from, long nowMillis) {
         return new BackupState(
                 mode,
-                window,
+                restoreWindow,
                 nowMillis,
                 startIndex,
                 next,
@@ -167,13 +203,13 @@ public record BackupState(
         int bytes = 1 + 8 + 8 + 1 + 1 + progress.encodedBytes() + 8 + 2 + 40 * gaps.size() + optionalBytes;
         ByteBuffer out = ByteBuffer.allocate(
                 bytes + (timeline.isPresent() ? BackupTimeline.BYTES : 0) + (parent.isPresent() ? 25 : 0));
-        out.put(mode.code).putLong(window.toMillis()).putLong(sinceMillis);
-        out.put(flag(timeline.isPresent()));
-        timeline.ifPresent(present -> present.put(out));
-        out.put(flag(parent.isPresent()));
+        out.put(mode.code).putLong(restoreWindow.toMillis()).putLong(sinceMillis);
+        out.put(encodeBoolean(timeline.isPresent()));
+        timeline.ifPresent(present -> present.writeTo(out));
+        out.put(encodeBoolean(parent.isPresent()));
         parent.ifPresent(fork ->
-                BackupTimeline.putUuid(out, fork.timeline).putLong(fork.index).put(flag(fork.usable)));
-        progress.put(out).putLong(gapsTotal).putShort((short) gaps.size());
+                BackupTimeline.putUuid(out, fork.timeline).putLong(fork.index).put(encodeBoolean(fork.usable)));
+        progress.writeTo(out).putLong(gapsTotal).putShort((short) gaps.size());
         gaps.forEach(gap -> out.putLong(gap.firstIndex)
                 .putLong(gap.lastIndex)
                 .putLong(gap.fromMillis)
@@ -185,7 +221,7 @@ public record BackupState(
         return (out.hasRemaining() ? out.putLong(graceUntilMillis) : out).array();
     }
 
-    private static byte flag(boolean set) {
+    private static byte encodeBoolean(boolean set) {
         return (byte) (set ? 1 : 0);
     }
 
@@ -194,11 +230,11 @@ public record BackupState(
         Mode mode = Mode.ofCode(in.get());
         Duration window = Duration.ofMillis(in.getLong());
         long sinceMillis = in.getLong();
-        Optional<BackupTimeline> timeline = in.get() == 0 ? Optional.empty() : Optional.of(BackupTimeline.get(in));
-        Optional<Fork> parent = in.get() == 0
+        Optional<BackupTimeline> timeline = in.get() == 0 ? Optional.empty() : Optional.of(BackupTimeline.readFrom(in));
+        Optional<TimelineFork> parent = in.get() == 0
                 ? Optional.empty()
-                : Optional.of(new Fork(BackupTimeline.getUuid(in), in.getLong(), in.get() != 0));
-        BackupProgress progress = BackupProgress.get(in);
+                : Optional.of(new TimelineFork(BackupTimeline.getUuid(in), in.getLong(), in.get() != 0));
+        BackupProgress progress = BackupProgress.readFrom(in);
         long gapsTotal = in.getLong();
         List<Gap> gaps = new ArrayList<>();
         for (int left = in.getShort(); left > 0; left--) {

@@ -1,8 +1,8 @@
 package io.argosy.broker.state.backup;
 
-import io.argosy.broker.state.backup.BackupState.Fork;
 import io.argosy.broker.state.backup.BackupState.Gap;
 import io.argosy.broker.state.backup.BackupState.Mode;
+import io.argosy.broker.state.backup.BackupState.TimelineFork;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
@@ -71,30 +71,33 @@ public final class BackupTable implements CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.CONFIGURE_BACKUP) {
             state = configure(ConfigureBackup.decode(payload), entry.index(), entryTimeMillis);
         } else if (kind == Command.Kind.BACKUP_TIMELINE) {
             state = beginTimeline(BeginBackupTimeline.decode(payload), entryTimeMillis);
         } else {
-            state = record(RecordBackupProgress.decode(payload), entryTimeMillis);
+            state = recordProgress(RecordBackupProgress.decode(payload), entryTimeMillis);
         }
         return state;
     }
 
     private BackupState configure(ConfigureBackup command, long index, long nowMillis) {
         Mode mode = state.mode();
-        BackupState altered = command.window().isZero() ? state : state.withWindow(command.window());
+        BackupState altered =
+                command.restoreWindow().isZero() ? state : state.withRestoreWindow(command.restoreWindow());
         // A backup that is enabled again applies its window to the timelines that it has left in the store.
-        if (mode == Mode.OFF ? state.sinceMillis() != 0 : altered.window().compareTo(state.window()) < 0) {
+        if (mode == Mode.OFF
+                ? state.sinceMillis() != 0
+                : altered.restoreWindow().compareTo(state.restoreWindow()) < 0) {
             altered = withGracePeriod(altered, nowMillis);
         }
         return switch (command.action()) {
-            case ENABLE -> mode == Mode.OFF ? startAfter(index, altered, nowMillis) : altered;
+            case ENABLE -> mode == Mode.OFF ? stateStartingAfterIndex(index, altered, nowMillis) : altered;
             case DISABLE -> mode == Mode.ON ? disabledState(nowMillis) : state;
             case ALTER -> mode == Mode.OFF ? state : altered;
-            case RESET -> mode == Mode.OFF ? state : startAfter(lastDeletableIndex(), state, nowMillis);
+            case RESET -> mode == Mode.OFF ? state : stateStartingAfterIndex(lastDeletableIndex(), state, nowMillis);
             case HAND_OVER -> mode == Mode.ON ? state.withMode(Mode.HANDING_OVER) : state;
             case CANCEL_HAND_OVER -> mode == Mode.HANDING_OVER ? state.withMode(Mode.ON) : state;
         };
@@ -102,12 +105,12 @@ public final class BackupTable implements CommandApplier {
 
     private BackupState withGracePeriod(BackupState from, long nowMillis) {
         return features.isOn(Feature.BACKUP_WINDOW_GRACE)
-                ? from.withGraceUntil(nowMillis + UndoWindow.RETENTION.toMillis())
+                ? from.withGraceUntil(nowMillis + UndoWindow.RETENTION_REDUCTION.toMillis())
                 : from;
     }
 
     /** Returns the state of a backup that needs a new timeline, and must not miss any log entry after the index. */
-    private static BackupState startAfter(long index, BackupState from, long nowMillis) {
+    private static BackupState stateStartingAfterIndex(long index, BackupState from, long nowMillis) {
         return withoutTimeline(from, nowMillis).withMode(Mode.ON).withStartIndex(index);
     }
 
@@ -128,7 +131,7 @@ public final class BackupTable implements CommandApplier {
     private static BackupState withoutTimeline(BackupState from, long nowMillis) {
         return from.withTimeline(
                 Optional.empty(),
-                from.nextFork().map(fork -> new Fork(fork.timeline(), fork.index(), false)),
+                from.nextFork().map(fork -> new TimelineFork(fork.timeline(), fork.index(), false)),
                 nowMillis);
     }
 
@@ -138,7 +141,7 @@ public final class BackupTable implements CommandApplier {
                 .filter(current ->
                         current.groupUuid().equals(next.groupUuid()) && current.recoveryEpoch() == next.recoveryEpoch())
                 .isPresent();
-        Optional<Fork> parent = state.nextFork();
+        Optional<TimelineFork> parent = state.nextFork();
         // The new timeline may reuse its parent's objects only if the backup was not reset after this was proposed.
         boolean inheritable = command.inheritedIndex() == 0
                 || parent.filter(fork -> fork.usable() && fork.index() == command.inheritedIndex())
@@ -150,7 +153,7 @@ public final class BackupTable implements CommandApplier {
                 .withProgress(new BackupProgress(0, command.inheritedIndex(), 0, 0, 0, 0, 0, 0, ""));
     }
 
-    private BackupState record(RecordBackupProgress command, long nowMillis) {
+    private BackupState recordProgress(RecordBackupProgress command, long nowMillis) {
         if (command.timeline().equals(RecordBackupProgress.NO_TIMELINE)) {
             return command.takenOver() && state.timeline().isEmpty() ? state.withMode(Mode.TAKEN_OVER) : state;
         }
@@ -164,7 +167,7 @@ public final class BackupTable implements CommandApplier {
         }
         long windowStartMillis = state.isInGracePeriod(nowMillis)
                 ? 0
-                : nowMillis - state.window().toMillis();
+                : nowMillis - state.restoreWindow().toMillis();
         List<Gap> gaps = state.gaps().stream()
                 .filter(gap -> gap.isOpen() || gap.untilMillis() >= windowStartMillis)
                 .map(gap -> gap.isOpen() && progress.checkpointIndex() > gap.lastIndex()
@@ -183,7 +186,7 @@ public final class BackupTable implements CommandApplier {
      * Records a gap in the backup if retention deletes log entries that were not backed up. Further deletions extend
      * the same gap until the backup is restorable again. Runs while the TRIM_LOG command is applied.
      */
-    public void onTrimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
+    public void onLogTrimmed(long previousIndex, long upToIndex, long entryTimeMillis) {
         long firstIndex = Math.max(previousIndex, lastDeletableIndex()) + 1;
         if (!state.mode().isArchiving() || upToIndex < firstIndex) {
             return;
@@ -209,7 +212,7 @@ public final class BackupTable implements CommandApplier {
      * @param takenOver the end of the restored history, if this broker group continues the original's backup; empty for
      *     an independent copy, whose backup is turned off
      */
-    public void onRestored(Optional<Fork> takenOver, long entryTimeMillis) {
+    public void onRestored(Optional<TimelineFork> takenOver, long entryTimeMillis) {
         // A restore to an earlier time can bring back a shorter window.
         state = (takenOver.isPresent()
                         ? withGracePeriod(state, entryTimeMillis).withMode(Mode.ON)
@@ -218,7 +221,7 @@ public final class BackupTable implements CommandApplier {
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         if (!state.equals(visibleState)) {
             batch.put(Family.META, KEY, state.encode());
         }

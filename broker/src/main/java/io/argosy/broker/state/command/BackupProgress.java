@@ -31,7 +31,7 @@ public record BackupProgress(
     public static final BackupProgress NONE = new BackupProgress(0, 0, 0, 0, 0, 0, 0, 0, "");
 
     /** Returns a copy with the time and the result of the latest daily verification of the backup. */
-    public BackupProgress verifiedAt(long millis, String found) {
+    public BackupProgress withVerificationResult(long millis, String found) {
         return new BackupProgress(
                 recordNumber,
                 archivedIndex,
@@ -44,12 +44,12 @@ public record BackupProgress(
                 found);
     }
 
-    /** Returns the number of bytes that {@link #put} writes. */
+    /** Returns the number of bytes that {@link #writeTo} writes. */
     public int encodedBytes() {
         return 8 * 8 + CommandStringCodec.encode(corruption).length;
     }
 
-    public ByteBuffer put(ByteBuffer target) {
+    public ByteBuffer writeTo(ByteBuffer target) {
         return target.putLong(recordNumber)
                 .putLong(archivedIndex)
                 .putLong(archivedMillis)
@@ -61,8 +61,8 @@ public record BackupProgress(
                 .put(CommandStringCodec.encode(corruption));
     }
 
-    /** Reads the bytes that {@link #put} wrote. */
-    public static BackupProgress get(ByteBuffer source) {
+    /** Reads the bytes that {@link #writeTo} wrote. */
+    public static BackupProgress readFrom(ByteBuffer source) {
         return new BackupProgress(
                 source.getLong(),
                 source.getLong(),

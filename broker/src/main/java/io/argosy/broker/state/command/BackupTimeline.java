@@ -12,12 +12,12 @@ public record BackupTimeline(UUID id, UUID groupUuid, long recoveryEpoch) {
     public static final int BYTES = 16 + 16 + 8;
 
     /** Writes {@link #BYTES} bytes at the buffer's position. */
-    public ByteBuffer put(ByteBuffer target) {
+    public ByteBuffer writeTo(ByteBuffer target) {
         return putUuid(putUuid(target, id), groupUuid).putLong(recoveryEpoch);
     }
 
-    /** Reads the bytes that {@link #put} wrote. */
-    public static BackupTimeline get(ByteBuffer source) {
+    /** Reads the bytes that {@link #writeTo} wrote. */
+    public static BackupTimeline readFrom(ByteBuffer source) {
         return new BackupTimeline(getUuid(source), getUuid(source), source.getLong());
     }
 

@@ -21,7 +21,7 @@ public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline,
 
     @Override
     public ByteBuffer encode() {
-        return timeline.put(CommandCodec.allocate(this, BackupTimeline.BYTES + 8))
+        return timeline.writeTo(CommandCodec.allocate(this, BackupTimeline.BYTES + 8))
                 .putLong(inheritedIndex)
                 .flip();
     }
@@ -32,6 +32,6 @@ public record BeginBackupTimeline(long timestampMillis, BackupTimeline timeline,
                 payload,
                 Kind.BACKUP_TIMELINE,
                 (timestampMillis, rest) ->
-                        new BeginBackupTimeline(timestampMillis, BackupTimeline.get(rest), rest.getLong()));
+                        new BeginBackupTimeline(timestampMillis, BackupTimeline.readFrom(rest), rest.getLong()));
     }
 }

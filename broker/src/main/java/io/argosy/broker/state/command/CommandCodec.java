@@ -14,7 +14,7 @@ final class CommandCodec {
      * The layout version of a settings command that carries settings copied from another broker group, rather than an
      * operator's change.
      */
-    private static final byte VERSION_COPY = 2;
+    private static final byte VERSION_SETTINGS_COPY = 2;
 
     private CommandCodec() {}
 
@@ -23,11 +23,11 @@ final class CommandCodec {
      * group.
      */
     static byte version(boolean copy) {
-        return copy ? VERSION_COPY : VERSION;
+        return copy ? VERSION_SETTINGS_COPY : VERSION;
     }
 
     static boolean isSettingsCopy(ByteBuffer payload) {
-        return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_COPY;
+        return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_SETTINGS_COPY;
     }
 
     /** Decodes a command from the bytes after its header. */

@@ -17,10 +17,10 @@ import java.util.Optional;
 public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch messages) implements Command {
 
     private static final short PART_COUNT = 1;
-    private static final byte DELIVER = 1;
-    private static final byte DEAD_LETTER = 4;
-    private static final byte ATOMIC_SEND = 5;
-    private static final byte REDRIVE_TO_GROUP = 6;
+    private static final byte CAUSE_PENDING_DUE = 1;
+    private static final byte CAUSE_DEAD_LETTER = 4;
+    private static final byte CAUSE_ATOMIC_SEND = 5;
+    private static final byte CAUSE_REDRIVE_TO_GROUP = 6;
 
     /**
      * The byte position of the encoded {@link Cause} in the payload. It follows the header, a part count (2 bytes) and
@@ -44,9 +44,11 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
 
         private byte typeCode() {
             if (this instanceof RedriveToGroup) {
-                return REDRIVE_TO_GROUP;
+                return CAUSE_REDRIVE_TO_GROUP;
             }
-            return this instanceof PendingDue ? DELIVER : this instanceof LeasedMessage ? DEAD_LETTER : ATOMIC_SEND;
+            return this instanceof PendingDue
+                    ? CAUSE_PENDING_DUE
+                    : this instanceof LeasedMessage ? CAUSE_DEAD_LETTER : CAUSE_ATOMIC_SEND;
         }
 
         private byte[] encode() {
@@ -61,10 +63,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
 
         private static Cause decode(byte part, ByteBuffer subject) {
             return switch (part) {
-                case DELIVER -> PendingDue.of(subject);
-                case DEAD_LETTER -> LeasedMessage.of(subject);
-                case ATOMIC_SEND -> AtomicSend.of(subject);
-                case REDRIVE_TO_GROUP -> RedriveToGroup.of(subject);
+                case CAUSE_PENDING_DUE -> PendingDue.of(subject);
+                case CAUSE_DEAD_LETTER -> LeasedMessage.of(subject);
+                case CAUSE_ATOMIC_SEND -> AtomicSend.of(subject);
+                case CAUSE_REDRIVE_TO_GROUP -> RedriveToGroup.of(subject);
                 default -> throw new IllegalArgumentException("RELEASE command with unknown parts");
             };
         }
@@ -150,32 +152,33 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
 
     /**
      * One target queue of an atomic send. The entry's messages are assigned to the targets in order, and this target
-     * gets the next {@code count} of them.
+     * gets the next {@code messageCount} of them.
      */
-    public record QueueTarget(int topicId, int queueId, int count) {}
+    public record QueueTarget(int topicId, int queueId, int messageCount) {}
 
     /**
      * The cause for an atomic send: a client publishes to several queues and acknowledges its input messages in one
      * step. The precondition is that all queues exist and all leases are still valid.
      *
-     * @param acked the input messages to acknowledge, each with the nonce of its lease
+     * @param ackedMessages the input messages to acknowledge, each with the nonce of its lease
      */
-    public record AtomicSend(List<QueueTarget> targets, List<LeasedMessage> acked) implements Cause {
+    public record AtomicSend(List<QueueTarget> targets, List<LeasedMessage> ackedMessages) implements Cause {
 
         private static final int TARGET_BYTES = 10;
 
         public AtomicSend {
             targets = List.copyOf(targets);
-            acked = List.copyOf(acked);
+            ackedMessages = List.copyOf(ackedMessages);
         }
 
         private byte[] encodeCause() {
-            List<byte[]> inputs = acked.stream().map(LeasedMessage::encodeCause).toList();
+            List<byte[]> inputs =
+                    ackedMessages.stream().map(LeasedMessage::encodeCause).toList();
             int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
             ByteBuffer subject = ByteBuffer.allocate(2 + TARGET_BYTES * targets.size() + inputBytes);
             subject.putShort((short) targets.size());
             for (QueueTarget target : targets) {
-                subject.putInt(target.topicId).putInt(target.queueId).putShort((short) target.count);
+                subject.putInt(target.topicId).putInt(target.queueId).putShort((short) target.messageCount);
             }
             inputs.forEach(subject::put);
             return subject.array();
@@ -199,7 +202,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             throw new IllegalArgumentException(messages.count() + " messages with " + due.tickets.size() + " tickets");
         }
         if (cause instanceof AtomicSend atomic
-                && atomic.targets.stream().mapToInt(QueueTarget::count).sum() != messages.count()) {
+                && atomic.targets.stream().mapToInt(QueueTarget::messageCount).sum() != messages.count()) {
             throw new IllegalArgumentException(messages.count() + " messages for " + atomic.targets);
         }
     }
@@ -255,7 +258,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
-                || payload.get(payload.position() + CAUSE_POSITION - 1) != REDRIVE_TO_GROUP) {
+                || payload.get(payload.position() + CAUSE_POSITION - 1) != CAUSE_REDRIVE_TO_GROUP) {
             return Optional.empty();
         }
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());

@@ -7,9 +7,9 @@ import java.time.Duration;
  * The command with which an operator changes the continuous backup of the broker group. The package documentation
  * specifies the layout.
  *
- * @param window how far back the backup must be restorable; zero keeps the current value
+ * @param restoreWindow how far back the backup must be restorable; zero keeps the current value
  */
-public record ConfigureBackup(long timestampMillis, Action action, Duration window) implements Command {
+public record ConfigureBackup(long timestampMillis, Action action, Duration restoreWindow) implements Command {
 
     /** The kind of change. The codes are persisted and never change meaning. */
     public enum Action {
@@ -42,7 +42,7 @@ public record ConfigureBackup(long timestampMillis, Action action, Duration wind
     public ByteBuffer encode() {
         return CommandCodec.allocate(this, 1 + 8)
                 .put(action.code)
-                .putLong(window.toMillis())
+                .putLong(restoreWindow.toMillis())
                 .flip();
     }
 

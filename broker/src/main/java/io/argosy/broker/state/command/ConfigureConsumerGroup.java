@@ -6,11 +6,12 @@ import java.nio.ByteBuffer;
  * The command that changes a consumer group's settings, creating the group if necessary. The package documentation
  * specifies the layout.
  *
- * @param syncedCopy whether these are the complete settings from another broker group, which replace the local ones only if
+ * @param copiedFromOtherBrokerGroup whether these are the complete settings from another broker group, which replace the local ones only if
  *     newer; from feature level 8 on
  */
 public record ConfigureConsumerGroup(
-        long timestampMillis, String name, ConsumerGroupSettings settings, boolean syncedCopy) implements Command {
+        long timestampMillis, String name, ConsumerGroupSettings settings, boolean copiedFromOtherBrokerGroup)
+        implements Command {
     /** Creates the command for an operator's change, as opposed to a copy from another broker group. */
     public ConfigureConsumerGroup(long timestampMillis, String name, ConsumerGroupSettings settings) {
         this(timestampMillis, name, settings, false);
@@ -25,9 +26,12 @@ public record ConfigureConsumerGroup(
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
-        return CommandCodec.allocate(this, CommandCodec.version(syncedCopy), nameBytes.length + 1 + attributes.length)
+        return CommandCodec.allocate(
+                        this,
+                        CommandCodec.version(copiedFromOtherBrokerGroup),
+                        nameBytes.length + 1 + attributes.length)
                 .put(nameBytes)
-                .put((byte) settings.count())
+                .put((byte) settings.attributeCount())
                 .put(attributes)
                 .flip();
     }

@@ -5,10 +5,11 @@ import java.nio.ByteBuffer;
 /**
  * The CONFIGURE command that changes a topic's settings. It has no effect if the topic does not exist.
  *
- * @param syncedCopy whether the settings were copied from another broker group, in which case they apply only if they are
+ * @param copiedFromOtherBrokerGroup whether the settings were copied from another broker group, in which case they apply only if they are
  *     newer than the local ones; requires feature level 9
  */
-public record ConfigureTopic(long timestampMillis, String name, TopicSettings settings, boolean syncedCopy)
+public record ConfigureTopic(
+        long timestampMillis, String name, TopicSettings settings, boolean copiedFromOtherBrokerGroup)
         implements Command {
     private static final byte TARGET_TYPE = 1;
 
@@ -26,8 +27,8 @@ public record ConfigureTopic(long timestampMillis, String name, TopicSettings se
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
-        ByteBuffer payload =
-                CommandCodec.allocate(this, CommandCodec.version(syncedCopy), 1 + nameBytes.length + attributes.length);
+        ByteBuffer payload = CommandCodec.allocate(
+                this, CommandCodec.version(copiedFromOtherBrokerGroup), 1 + nameBytes.length + attributes.length);
         return payload.put(TARGET_TYPE).put(nameBytes).put(attributes).flip();
     }
 

@@ -28,11 +28,11 @@ import java.util.Optional;
  */
 public record ConsumerGroupSettings(
         Optional<Integer> attempts,
-        Optional<List<Duration>> delays,
+        Optional<List<Duration>> retryDelays,
         Optional<StartPosition> start,
         Optional<Pause> pause,
         Optional<Duration> filterRetention,
-        Optional<AllFailPolicy> ifAllFail,
+        Optional<AllFailPolicy> allFailPolicy,
         Optional<Duration> ackTimeout,
         long changedMillis) {
 
@@ -43,7 +43,7 @@ public record ConsumerGroupSettings(
      * The default time for which a consumer group's message filter stays in effect after the last consumer with that
      * filter has disconnected.
      */
-    public static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
+    public static final Duration FILTER_RETENTION_DEFAULT = Duration.ofDays(1);
 
     /** The lowest allowed setting for the time that a consumer has to acknowledge a delivered message. */
     public static final Duration ACK_TIMEOUT_MIN = Duration.ofSeconds(30);
@@ -69,15 +69,15 @@ public record ConsumerGroupSettings(
      * case it returns. This is the upper limit of that time. It equals the default period after which an inactive
      * consumer group expires.
      */
-    public static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
+    public static final Duration FILTER_RETENTION_MAX = Duration.ofDays(7);
 
     private static final byte ATTEMPTS_TAG = 2;
     private static final byte DELAYS_TAG = 3;
     private static final byte START_TAG = 4;
     private static final byte PAUSE_TAG = 5;
-    private static final byte KEEP_FILTERS_TAG = 6;
+    private static final byte FILTER_RETENTION_TAG = 6;
     private static final byte CHANGE_TIME_TAG = 7;
-    private static final byte IF_ALL_FAIL = 8;
+    private static final byte ALL_FAIL_POLICY_TAG = 8;
     private static final byte ACK_TIMEOUT_TAG = 10;
 
     /** Returns the maximum number of delivery attempts: the configured value, or the default. */
@@ -86,8 +86,8 @@ public record ConsumerGroupSettings(
     }
 
     /** Returns the redelivery delays: the configured values, or the default. */
-    public List<Duration> effectiveDelays() {
-        return delays.orElse(ClientSettingsPolicy.DEFAULT.redeliveryDelays());
+    public List<Duration> effectiveRetryDelays() {
+        return retryDelays.orElse(ClientSettingsPolicy.DEFAULT.redeliveryDelays());
     }
 
     /**
@@ -95,8 +95,8 @@ public record ConsumerGroupSettings(
      * is true, unless a limit on delivery attempts is configured. An operator who sets that limit expects dead-lettering
      * after exactly that many attempts.
      */
-    public boolean waitsIfAllFail() {
-        return ifAllFail.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());
+    public boolean waitsIfAllMessagesFail() {
+        return allFailPolicy.map(AllFailPolicy.WAIT::equals).orElse(attempts.isEmpty());
     }
 
     /**
@@ -145,7 +145,7 @@ public record ConsumerGroupSettings(
     public record Pause(long untilMillis, String reason) {}
 
     public ConsumerGroupSettings {
-        delays = delays.map(List::copyOf);
+        retryDelays = retryDelays.map(List::copyOf);
     }
 
     /** Creates settings with only the attributes that already existed at feature level (format version) 3. */
@@ -169,18 +169,19 @@ public record ConsumerGroupSettings(
 
     /** Returns these settings with another retention time for the filters of offline consumers. */
     public ConsumerGroupSettings withFilterRetention(Optional<Duration> time) {
-        return new ConsumerGroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
+        return new ConsumerGroupSettings(
+                attempts, retryDelays, start, pause, time, allFailPolicy, ackTimeout, changedMillis);
     }
 
     /** Returns a copy of these settings with another policy for when the consumers fail on every message. */
     public ConsumerGroupSettings ifAllFail(Optional<AllFailPolicy> what) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, filterRetention, what, ackTimeout, changedMillis);
+                attempts, retryDelays, start, pause, filterRetention, what, ackTimeout, changedMillis);
     }
 
     public ConsumerGroupSettings ackTimeout(Optional<Duration> timeout) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, filterRetention, ifAllFail, timeout, changedMillis);
+                attempts, retryDelays, start, pause, filterRetention, allFailPolicy, timeout, changedMillis);
     }
 
     /**
@@ -193,7 +194,7 @@ public record ConsumerGroupSettings(
     /** Returns these settings with another modification time. */
     public ConsumerGroupSettings withChangeTime(long millis) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, filterRetention, ifAllFail, ackTimeout, millis);
+                attempts, retryDelays, start, pause, filterRetention, allFailPolicy, ackTimeout, millis);
     }
 
     /**
@@ -212,10 +213,10 @@ public record ConsumerGroupSettings(
     /** Returns whether these settings make a consumer group behave differently from one without settings. */
     public boolean hasEffect(long nowMillis) {
         return attempts.isPresent()
-                || delays.isPresent()
+                || retryDelays.isPresent()
                 || start.isPresent()
                 || filterRetention.isPresent()
-                || ifAllFail.isPresent()
+                || allFailPolicy.isPresent()
                 || ackTimeout.isPresent()
                 || pause.filter(until -> until.untilMillis > nowMillis).isPresent();
     }
@@ -224,23 +225,23 @@ public record ConsumerGroupSettings(
     public ConsumerGroupSettings mergedWith(ConsumerGroupSettings other) {
         return new ConsumerGroupSettings(
                 other.attempts.or(() -> attempts).filter(number -> number > 0),
-                other.delays.or(() -> delays).filter(list -> !list.isEmpty()),
+                other.retryDelays.or(() -> retryDelays).filter(list -> !list.isEmpty()),
                 other.start.or(() -> start),
                 other.pause.or(() -> pause).filter(until -> until.untilMillis > 0),
                 other.filterRetention.or(() -> filterRetention).filter(time -> !time.isZero()),
-                other.ifAllFail.or(() -> ifAllFail).filter(what -> what != AllFailPolicy.DEFAULT),
+                other.allFailPolicy.or(() -> allFailPolicy).filter(what -> what != AllFailPolicy.DEFAULT),
                 other.ackTimeout.or(() -> ackTimeout).filter(time -> !time.isZero()),
                 changedMillis);
     }
 
     /** Returns the number of attributes that {@link #encode} writes. */
-    public int count() {
+    public int attributeCount() {
         return (attempts.isPresent() ? 1 : 0)
-                + (delays.isPresent() ? 1 : 0)
+                + (retryDelays.isPresent() ? 1 : 0)
                 + (start.isPresent() ? 1 : 0)
                 + (pause.isPresent() ? 1 : 0)
                 + (filterRetention.isPresent() ? 1 : 0)
-                + (ifAllFail.isPresent() ? 1 : 0)
+                + (allFailPolicy.isPresent() ? 1 : 0)
                 + (ackTimeout.isPresent() ? 1 : 0)
                 + (changedMillis != 0 ? 1 : 0);
     }
@@ -248,10 +249,11 @@ public record ConsumerGroupSettings(
     /** Encodes each attribute as id (1 byte), length (2 bytes) and value. */
     public byte[] encode() {
         byte[] reason = pause.map(Pause::reason).orElse("").getBytes(StandardCharsets.UTF_8);
-        int delayBytes = 8 * delays.map(List::size).orElse(0);
-        ByteBuffer bytes = ByteBuffer.allocate(count() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
+        int delayBytes = 8 * retryDelays.map(List::size).orElse(0);
+        ByteBuffer bytes =
+                ByteBuffer.allocate(attributeCount() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
         attempts.ifPresent(number -> bytes.put(ATTEMPTS_TAG).putShort((short) 4).putInt(number));
-        delays.ifPresent(list -> {
+        retryDelays.ifPresent(list -> {
             bytes.put(DELAYS_TAG).putShort((short) delayBytes);
             list.forEach(delay -> bytes.putLong(delay.toMillis()));
         });
@@ -261,11 +263,12 @@ public record ConsumerGroupSettings(
                 .putLong(value.untilMillis)
                 .put(reason));
         filterRetention.ifPresent(
-                time -> bytes.put(KEEP_FILTERS_TAG).putShort((short) 8).putLong(time.toMillis()));
+                time -> bytes.put(FILTER_RETENTION_TAG).putShort((short) 8).putLong(time.toMillis()));
         if (changedMillis != 0) {
             bytes.put(CHANGE_TIME_TAG).putShort((short) 8).putLong(changedMillis);
         }
-        ifAllFail.ifPresent(what -> bytes.put(IF_ALL_FAIL).putShort((short) 1).put(what.code));
+        allFailPolicy.ifPresent(
+                what -> bytes.put(ALL_FAIL_POLICY_TAG).putShort((short) 1).put(what.code));
         ackTimeout.ifPresent(
                 time -> bytes.put(ACK_TIMEOUT_TAG).putShort((short) 8).putLong(time.toMillis()));
         return Arrays.copyOf(bytes.array(), bytes.position());
@@ -278,7 +281,7 @@ public record ConsumerGroupSettings(
      */
     public ConsumerGroupSettings withAttribute(byte id, ByteBuffer source, int length) {
         if (id == ATTEMPTS_TAG && length == 4) {
-            return withAttribute(Optional.of(source.getInt()), delays, start, pause);
+            return withAttribute(Optional.of(source.getInt()), retryDelays, start, pause);
         } else if (id == DELAYS_TAG && length % 8 == 0) {
             List<Duration> list = new ArrayList<>();
             for (int left = length / 8; left > 0; left--) {
@@ -286,18 +289,18 @@ public record ConsumerGroupSettings(
             }
             return withAttribute(attempts, Optional.of(list), start, pause);
         } else if (id == START_TAG && length == 1) {
-            return withAttribute(attempts, delays, Optional.of(StartPosition.ofCode(source.get())), pause);
+            return withAttribute(attempts, retryDelays, Optional.of(StartPosition.ofCode(source.get())), pause);
         } else if (id == PAUSE_TAG && length >= 8) {
             long untilMillis = source.getLong();
             byte[] reason = new byte[length - 8];
             source.get(reason);
             Pause decoded = new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8));
-            return withAttribute(attempts, delays, start, Optional.of(decoded));
-        } else if (id == KEEP_FILTERS_TAG && length == 8) {
+            return withAttribute(attempts, retryDelays, start, Optional.of(decoded));
+        } else if (id == FILTER_RETENTION_TAG && length == 8) {
             return withFilterRetention(Optional.of(Duration.ofMillis(source.getLong())));
         } else if (id == CHANGE_TIME_TAG && length == 8) {
             return withChangeTime(source.getLong());
-        } else if (id == IF_ALL_FAIL && length == 1) {
+        } else if (id == ALL_FAIL_POLICY_TAG && length == 1) {
             return ifAllFail(Optional.of(AllFailPolicy.ofCode(source.get())));
         } else if (id == ACK_TIMEOUT_TAG && length == 8) {
             return ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
@@ -311,6 +314,6 @@ public record ConsumerGroupSettings(
             Optional<StartPosition> start,
             Optional<Pause> pause) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, filterRetention, ifAllFail, ackTimeout, changedMillis);
+                attempts, delays, start, pause, filterRetention, allFailPolicy, ackTimeout, changedMillis);
     }
 }

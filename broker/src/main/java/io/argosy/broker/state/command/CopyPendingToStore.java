@@ -33,7 +33,7 @@ public record CopyPendingToStore(long timestampMillis, List<Message> messages, L
     }
 
     /** Returns the number of messages, including those in the batches. */
-    public int count() {
+    public int messageCount() {
         return messages.size()
                 + batches.stream()
                         .mapToInt(batch -> batch.command.batch().count())

@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
  * The command that deletes a topic and its messages. It has no effect if the topic does not exist. The topic id is
  * never reused.
  *
- * @param untilMillis the deadline for restoring the topic, from feature level 9 on; 0 deletes it permanently
+ * @param restorableUntilMillis the deadline for restoring the topic, from feature level 9 on; 0 deletes it permanently
  */
-public record DeleteTopic(long timestampMillis, String name, long untilMillis) implements Command {
+public record DeleteTopic(long timestampMillis, String name, long restorableUntilMillis) implements Command {
 
     private static final byte VERSION_PERMANENT = 1;
     private static final byte VERSION_SOFT = 2;
@@ -26,10 +26,10 @@ public record DeleteTopic(long timestampMillis, String name, long untilMillis) i
     @Override
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
-        ByteBuffer payload = untilMillis == 0
+        ByteBuffer payload = restorableUntilMillis == 0
                 ? CommandCodec.allocate(this, VERSION_PERMANENT, nameBytes.length)
                 : CommandCodec.allocate(this, VERSION_SOFT, 8 + nameBytes.length)
-                        .putLong(untilMillis);
+                        .putLong(restorableUntilMillis);
         return payload.put(nameBytes).flip();
     }
 

@@ -29,17 +29,17 @@ public record ExtendTopicToBrokerGroup(
     /**
      * A consumer group that already reads the topic in other broker groups.
      *
-     * @param pulls whether its consumers commit offsets instead of acknowledging messages
+     * @param usesPullOffsets whether its consumers commit offsets instead of acknowledging messages
      * @param filters the filters that apply while its consumers are offline
      */
-    public record Subscriber(String group, boolean pulls, List<RetainedFilter> filters) {
+    public record Subscriber(String group, boolean usesPullOffsets, List<RetainedFilter> filters) {
         public Subscriber {
             filters = List.copyOf(filters);
         }
     }
 
     /** Returns whether a CREATE_TOPIC payload has the layout version of this command. */
-    public static boolean matches(ByteBuffer payload) {
+    public static boolean isEncodedIn(ByteBuffer payload) {
         return payload.remaining() >= HEADER_BYTES && Command.versionOf(payload) == VERSION;
     }
 
@@ -56,7 +56,7 @@ public record ExtendTopicToBrokerGroup(
         body.writeBytes(ByteBuffer.allocate(4).putInt(subscribers.size()).array());
         for (Subscriber reader : subscribers) {
             body.writeBytes(CommandStringCodec.encode(reader.group));
-            body.write(reader.pulls ? 1 : 0);
+            body.write(reader.usesPullOffsets ? 1 : 0);
             body.writeBytes(StoreConsumerFilters.encode(reader.filters));
         }
         return CommandCodec.allocate(this, VERSION, body.size())

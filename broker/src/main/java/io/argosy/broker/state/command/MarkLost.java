@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 public record MarkLost(long timestampMillis, long firstIndex, long lastIndex) implements Command {
 
     /** Returns whether the payload of a command is of this kind. Cheap enough for every read of a message. */
-    public static boolean matches(ByteBuffer payload) {
+    public static boolean isEncodedIn(ByteBuffer payload) {
         return payload.get(payload.position()) == Kind.LOST.code();
     }
 

@@ -10,11 +10,11 @@ import java.util.UUID;
  * the original's receipt handles and tickets. A ticket identifies a delayed or transactional message by its log index.
  * The package documentation specifies the layout.
  *
- * @param ticketShift the amount that is added to the log index in new tickets, so that they differ from the original's
+ * @param pendingMessageTicketShift the amount that is added to the log index in new tickets, so that they differ from the original's
  * @param continuedTimeline the backup timeline that this broker group continues; empty for an independent copy, whose
  *     backup is turned off
  */
-public record MarkRestored(long timestampMillis, long ticketShift, Optional<UUID> continuedTimeline)
+public record MarkRestored(long timestampMillis, long pendingMessageTicketShift, Optional<UUID> continuedTimeline)
         implements Command {
 
     @Override
@@ -25,7 +25,7 @@ public record MarkRestored(long timestampMillis, long ticketShift, Optional<UUID
     @Override
     public ByteBuffer encode() {
         ByteBuffer payload = CommandCodec.allocate(this, 8 + (continuedTimeline.isPresent() ? 16 : 0));
-        payload.putLong(ticketShift);
+        payload.putLong(pendingMessageTicketShift);
         continuedTimeline.ifPresent(
                 id -> payload.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits()));
         return payload.flip();

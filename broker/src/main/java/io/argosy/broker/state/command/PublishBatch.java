@@ -11,18 +11,18 @@ import java.nio.ByteBuffer;
 public final class PublishBatch implements Command {
 
     public static final int MESSAGES_MAX = 0xffff;
-    static final int TABLE_POSITION = 36;
+    static final int MESSAGE_TABLE_POSITION = 36;
     static final int MESSAGE_OVERHEAD_BYTES = 8;
     private static final byte VERSION = 1;
 
     private final ByteBuffer payload;
-    private final int start;
+    private final int startPosition;
     private final int count;
 
     private PublishBatch(ByteBuffer payload) {
         this.payload = payload;
-        this.start = payload.position();
-        this.count = payload.getShort(start + 34) & 0xffff;
+        this.startPosition = payload.position();
+        this.count = payload.getShort(startPosition + 34) & 0xffff;
     }
 
     /**
@@ -31,13 +31,13 @@ public final class PublishBatch implements Command {
      * @throws IllegalArgumentException if the bytes are not a PUBLISH command of a known version
      */
     public static PublishBatch of(ByteBuffer payload) {
-        if (payload.remaining() < TABLE_POSITION
+        if (payload.remaining() < MESSAGE_TABLE_POSITION
                 || Command.kindOf(payload) != Kind.PUBLISH
                 || Command.versionOf(payload) != VERSION) {
             throw new IllegalArgumentException("not a PUBLISH command of version " + VERSION);
         }
         PublishBatch batch = new PublishBatch(payload);
-        long end = TABLE_POSITION + (long) batch.count * MESSAGE_OVERHEAD_BYTES;
+        long end = MESSAGE_TABLE_POSITION + (long) batch.count * MESSAGE_OVERHEAD_BYTES;
         for (int i = 0; i < batch.count && end <= payload.remaining(); i++) {
             int length = batch.messageLength(i);
             end += length < 0 ? Integer.MAX_VALUE : length;
@@ -60,20 +60,20 @@ public final class PublishBatch implements Command {
     }
 
     public int topicId() {
-        return payload.getInt(start + 10);
+        return payload.getInt(startPosition + 10);
     }
 
     public int queueId() {
-        return payload.getInt(start + 14);
+        return payload.getInt(startPosition + 14);
     }
 
     /** Returns the upper half of the hash of the producer's client id. Both halves are 0 if deduplication is off. */
     public long clientHashHigh() {
-        return payload.getLong(start + 18);
+        return payload.getLong(startPosition + 18);
     }
 
     public long clientHashLow() {
-        return payload.getLong(start + 26);
+        return payload.getLong(startPosition + 26);
     }
 
     public int count() {
@@ -81,17 +81,17 @@ public final class PublishBatch implements Command {
     }
 
     public int messageLength(int ordinal) {
-        return payload.getInt(start + TABLE_POSITION + ordinal * MESSAGE_OVERHEAD_BYTES);
+        return payload.getInt(startPosition + MESSAGE_TABLE_POSITION + ordinal * MESSAGE_OVERHEAD_BYTES);
     }
 
     /** Returns the {@link BytesHash#ofTag} of the message's tag, or 0 if it has no tag. */
     public int tagHash(int ordinal) {
-        return payload.getInt(start + TABLE_POSITION + ordinal * MESSAGE_OVERHEAD_BYTES + 4);
+        return payload.getInt(startPosition + MESSAGE_TABLE_POSITION + ordinal * MESSAGE_OVERHEAD_BYTES + 4);
     }
 
     /** Returns the position of the first message in {@link #encode()}. The other messages follow without gaps. */
     public int messagesPosition() {
-        return start + TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
+        return startPosition + MESSAGE_TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
     }
 
     /**
@@ -144,7 +144,7 @@ public final class PublishBatch implements Command {
      * message's length and tag hash.
      */
     public static int overheadBytes(int count) {
-        return TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
+        return MESSAGE_TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
     }
 
     /** Builds a payload, copying each message once. The message count and total size must be known in advance. */

@@ -8,10 +8,11 @@ import java.nio.ByteBuffer;
  *
  * @param eventNumber the number of the audit event whose outcome is recorded; {@link #NEW_EVENT} to record a new event
  * @param bucket the category of a new event, each of which has its own retention limit; empty in layout version 1
- * @param capacity the number of events that the category retains
+ * @param bucketCapacity the number of events that the category retains
  * @param content the serialized event or outcome, from position to limit; opaque to the state machine
  */
-public record RecordAuditEvent(long timestampMillis, long eventNumber, String bucket, int capacity, ByteBuffer content)
+public record RecordAuditEvent(
+        long timestampMillis, long eventNumber, String bucket, int bucketCapacity, ByteBuffer content)
         implements Command {
 
     public static final long NEW_EVENT = 0;
@@ -24,8 +25,8 @@ public record RecordAuditEvent(long timestampMillis, long eventNumber, String bu
 
     public RecordAuditEvent {
         content = content.asReadOnlyBuffer();
-        if (!bucket.isEmpty() && (eventNumber != NEW_EVENT || capacity < 1)) {
-            throw new IllegalArgumentException("change " + eventNumber + " with bucket capacity " + capacity);
+        if (!bucket.isEmpty() && (eventNumber != NEW_EVENT || bucketCapacity < 1)) {
+            throw new IllegalArgumentException("change " + eventNumber + " with bucket capacity " + bucketCapacity);
         }
     }
 
@@ -50,7 +51,7 @@ public record RecordAuditEvent(long timestampMillis, long eventNumber, String bu
                 this, bucket.isEmpty() ? VERSION : VERSION_WITH_BUCKET, 8 + roomBytes + 4 + content.remaining());
         payload.putLong(eventNumber);
         if (!bucket.isEmpty()) {
-            payload.put(name).putInt(capacity);
+            payload.put(name).putInt(bucketCapacity);
         }
         return payload.putInt(content.remaining()).put(content.duplicate()).flip();
     }

@@ -26,7 +26,7 @@ public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean 
     @Override
     public ByteBuffer encode() {
         ByteBuffer payload = CommandCodec.allocate(this, 16 + 1 + progress.encodedBytes());
-        return progress.put(BackupTimeline.putUuid(payload, timeline).put((byte) (takenOver ? 1 : 0)))
+        return progress.writeTo(BackupTimeline.putUuid(payload, timeline).put((byte) (takenOver ? 1 : 0)))
                 .flip();
     }
 
@@ -36,6 +36,6 @@ public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean 
                 payload,
                 Kind.BACKUP_PROGRESS,
                 (timestampMillis, rest) -> new RecordBackupProgress(
-                        timestampMillis, BackupTimeline.getUuid(rest), rest.get() != 0, BackupProgress.get(rest)));
+                        timestampMillis, BackupTimeline.getUuid(rest), rest.get() != 0, BackupProgress.readFrom(rest)));
     }
 }

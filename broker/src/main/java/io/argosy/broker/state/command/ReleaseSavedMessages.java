@@ -7,7 +7,7 @@ import java.util.List;
 /** The command that deletes saved messages from the state store, because they were read, expired or lost protection. */
 public record ReleaseSavedMessages(long timestampMillis, List<Release> releases) implements Command {
 
-    private static final int RELEASE_BYTES = 32;
+    private static final int ENCODED_RELEASE_BYTES = 32;
 
     /**
      * The saved messages [fromOffset, toOffset) of one queue. The release takes effect only if the queue's saved
@@ -21,7 +21,7 @@ public record ReleaseSavedMessages(long timestampMillis, List<Release> releases)
         releases = List.copyOf(releases);
     }
 
-    public long count() {
+    public long messageCount() {
         return releases.stream()
                 .mapToLong(release -> release.toOffset - release.fromOffset)
                 .sum();
@@ -34,7 +34,7 @@ public record ReleaseSavedMessages(long timestampMillis, List<Release> releases)
 
     @Override
     public ByteBuffer encode() {
-        ByteBuffer payload = CommandCodec.allocate(this, Integer.BYTES + RELEASE_BYTES * releases.size())
+        ByteBuffer payload = CommandCodec.allocate(this, Integer.BYTES + ENCODED_RELEASE_BYTES * releases.size())
                 .putInt(releases.size());
         for (Release release : releases) {
             payload.putInt(release.topicId)

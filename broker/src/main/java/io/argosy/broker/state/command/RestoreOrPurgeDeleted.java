@@ -9,16 +9,22 @@ import java.nio.ByteBuffer;
  *
  * @param kind {@link Kind#DELETED_TOPIC} or {@link Kind#DELETED_GROUP}
  * @param id the id of the topic or consumer group
- * @param untilMillis a restore deadline. With {@link Action#REPLACE}, the current holder of the name is soft-deleted
+ * @param restorableUntilMillis a restore deadline. With {@link Action#REPLACE}, the current holder of the name is soft-deleted
  *     until then. With {@link Action#GONE}, it identifies the deletion to purge, so that a late command cannot purge a
  *     newer deletion
- * @param stamp for a topic with {@link Action#REPLACE}, the modification time of its settings; see
+ * @param settingsMillisOrNonce for a topic with {@link Action#REPLACE}, the modification time of its settings; see
  *     {@link SettingsTimestamp#ofReplacement}. For a consumer group, the lowest nonce (delivery number) of a valid
  *     receipt handle. Older handles may belong to another consumer group that had the name in the meantime
  * @param name the name under which the topic or consumer group is restored
  */
 public record RestoreOrPurgeDeleted(
-        Kind kind, long timestampMillis, int id, Action action, long untilMillis, long stamp, String name)
+        Kind kind,
+        long timestampMillis,
+        int id,
+        Action action,
+        long restorableUntilMillis,
+        long settingsMillisOrNonce,
+        String name)
         implements Command {
 
     public static RestoreOrPurgeDeleted ofTopic(
@@ -55,8 +61,8 @@ public record RestoreOrPurgeDeleted(
         return CommandCodec.allocate(this, 4 + 1 + 8 + 8 + nameBytes.length)
                 .putInt(id)
                 .put(action.code())
-                .putLong(untilMillis)
-                .putLong(stamp)
+                .putLong(restorableUntilMillis)
+                .putLong(settingsMillisOrNonce)
                 .put(nameBytes)
                 .flip();
     }

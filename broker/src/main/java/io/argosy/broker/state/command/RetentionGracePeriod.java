@@ -16,6 +16,6 @@ public record RetentionGracePeriod(long untilMillis, Duration retention) {
 
     /** Returns a one-hour grace period for a command proposed at the given time. */
     public static RetentionGracePeriod forAnHour(long nowMillis) {
-        return new RetentionGracePeriod(nowMillis + UndoWindow.RETENTION.toMillis(), Duration.ZERO);
+        return new RetentionGracePeriod(nowMillis + UndoWindow.RETENTION_REDUCTION.toMillis(), Duration.ZERO);
     }
 }

@@ -14,7 +14,7 @@ public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, 
     private static final byte TARGET_TYPE = 2;
 
     /** Returns whether a CONFIGURE payload targets the broker group rather than a topic. */
-    public static boolean matches(ByteBuffer payload) {
+    public static boolean isEncodedIn(ByteBuffer payload) {
         return payload.remaining() > HEADER_BYTES && payload.get(payload.position() + HEADER_BYTES) == TARGET_TYPE;
     }
 

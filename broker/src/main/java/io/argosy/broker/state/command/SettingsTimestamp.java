@@ -23,7 +23,7 @@ public final class SettingsTimestamp {
      *
      * @param requested the modification time in the command
      */
-    public static long after(long stored, long requested, long entryTimeMillis) {
+    public static long afterOperatorChange(long stored, long requested, long entryTimeMillis) {
         return requested == 0 && stored == 0 ? 0 : Math.max(stored + 1, requested == 0 ? entryTimeMillis : requested);
     }
 

@@ -10,13 +10,13 @@ import java.nio.ByteBuffer;
  *
  * @param user the sender, or empty if unknown; only this user's producers receive transaction status checks
  * @param topic the topic name as the producer wrote it, which is repeated in transaction status checks
- * @param batch the messages; the batch must contain its topic id, and {@link CompactBatch#isPending} must be true
+ * @param batch the messages; the batch must contain its topic id, and {@link CompactBatch#hasDelayedOrHalfMessages} must be true
  */
 public record StorePendingBatch(long timestampMillis, String user, String topic, CompactBatch batch)
         implements Command {
 
     public StorePendingBatch {
-        if (!batch.isPending()) {
+        if (!batch.hasDelayedOrHalfMessages()) {
             throw new IllegalArgumentException(batch + " has no times");
         }
     }

@@ -32,9 +32,9 @@ public record TopicSettings(
         Optional<TopicType> type,
         Optional<TopicPermission> permission,
         OptionalInt queueCount,
-        OptionalInt fifoQueues,
+        OptionalInt fifoQueueCount,
         long changedMillis,
-        long deletedUntilMillis,
+        long restorableUntilMillis,
         RetentionGracePeriod oldRetention,
         Optional<TopicReserve> reserve) {
 
@@ -58,7 +58,7 @@ public record TopicSettings(
                     TopicSettings::changedMillis)
             .thenComparing(settings -> settings.retention.orElse(Duration.ZERO))
             .thenComparing(
-                    settings -> settings.withGrace(RetentionGracePeriod.NONE)
+                    settings -> settings.withRetentionGracePeriod(RetentionGracePeriod.NONE)
                             .withReserve(Optional.empty())
                             .encode(),
                     Arrays::compare)
@@ -101,33 +101,33 @@ public record TopicSettings(
      * Returns whether these settings contain only the attributes that already existed at feature level (format version)
      * 2: the retention and the full-log policy.
      */
-    public boolean isOfLevel2() {
+    public boolean hasOnlyFeatureLevel2Attributes() {
         return type.isEmpty()
                 && permission.isEmpty()
                 && queueCount.isEmpty()
-                && fifoQueues.isEmpty()
+                && fifoQueueCount.isEmpty()
                 && changedMillis == 0
-                && deletedUntilMillis == 0
+                && restorableUntilMillis == 0
                 && reserve.isEmpty()
                 && oldRetention.equals(RetentionGracePeriod.NONE);
     }
 
     /** Returns these settings with another modification time. */
     public TopicSettings withChangeTime(long millis) {
-        return with(millis, oldRetention, reserve);
+        return copyWith(millis, oldRetention, reserve);
     }
 
     /** Returns these settings with a grace period during which the previous retention still applies. */
-    public TopicSettings withGrace(RetentionGracePeriod old) {
-        return with(changedMillis, old, reserve);
+    public TopicSettings withRetentionGracePeriod(RetentionGracePeriod old) {
+        return copyWith(changedMillis, old, reserve);
     }
 
     /** Returns these settings with another reserve. An empty value leaves the topic's reserve unchanged. */
     public TopicSettings withReserve(Optional<TopicReserve> other) {
-        return with(changedMillis, oldRetention, other);
+        return copyWith(changedMillis, oldRetention, other);
     }
 
-    private TopicSettings with(
+    private TopicSettings copyWith(
             long newChangedMillis, RetentionGracePeriod newGrace, Optional<TopicReserve> newReserve) {
         return new TopicSettings(
                 whenFull,
@@ -135,9 +135,9 @@ public record TopicSettings(
                 type,
                 permission,
                 queueCount,
-                fifoQueues,
+                fifoQueueCount,
                 newChangedMillis,
-                deletedUntilMillis,
+                restorableUntilMillis,
                 newGrace,
                 newReserve);
     }
@@ -165,31 +165,32 @@ public record TopicSettings(
 
     public byte[] encode() {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX).position(1);
-        whenFull.ifPresent(value -> add(bytes, WHEN_FULL_TAG, 1).put(value.code()));
-        retention.ifPresent(value -> add(bytes, RETENTION_TAG, 8).putLong(value.toMillis()));
-        type.ifPresent(value -> add(bytes, TYPE_TAG, 1).put(value.code()));
-        permission.ifPresent(value -> add(bytes, PERMISSION_TAG, 1).put(value.code()));
-        queueCount.ifPresent(value -> add(bytes, QUEUE_COUNT_TAG, 4).putInt(value));
-        fifoQueues.ifPresent(value -> add(bytes, FIFO_QUEUES_TAG, 4).putInt(value));
+        whenFull.ifPresent(value -> addAttribute(bytes, WHEN_FULL_TAG, 1).put(value.code()));
+        retention.ifPresent(value -> addAttribute(bytes, RETENTION_TAG, 8).putLong(value.toMillis()));
+        type.ifPresent(value -> addAttribute(bytes, TYPE_TAG, 1).put(value.code()));
+        permission.ifPresent(value -> addAttribute(bytes, PERMISSION_TAG, 1).put(value.code()));
+        queueCount.ifPresent(value -> addAttribute(bytes, QUEUE_COUNT_TAG, 4).putInt(value));
+        fifoQueueCount.ifPresent(
+                value -> addAttribute(bytes, FIFO_QUEUES_TAG, 4).putInt(value));
         if (changedMillis != 0) {
-            add(bytes, CHANGE_TIME_TAG, 8).putLong(changedMillis);
+            addAttribute(bytes, CHANGE_TIME_TAG, 8).putLong(changedMillis);
         }
-        if (deletedUntilMillis != 0) {
-            add(bytes, DELETED_TAG, 8).putLong(deletedUntilMillis);
+        if (restorableUntilMillis != 0) {
+            addAttribute(bytes, DELETED_TAG, 8).putLong(restorableUntilMillis);
         }
         if (!oldRetention.equals(RetentionGracePeriod.NONE)) {
-            add(bytes, OLD_RETENTION_TAG, 16)
+            addAttribute(bytes, OLD_RETENTION_TAG, 16)
                     .putLong(oldRetention.untilMillis())
                     .putLong(oldRetention.retention().toMillis());
         }
-        reserve.ifPresent(value -> add(bytes, RESERVE_TAG, 24)
+        reserve.ifPresent(value -> addAttribute(bytes, RESERVE_TAG, 24)
                 .putLong(value.bytes())
                 .putLong(value.poolBytes())
                 .putLong(value.namespaceBytes()));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
-    private static ByteBuffer add(ByteBuffer bytes, byte id, int length) {
+    private static ByteBuffer addAttribute(ByteBuffer bytes, byte id, int length) {
         bytes.put(0, (byte) (bytes.get(0) + 1));
         return bytes.put(id).putShort((short) length);
     }

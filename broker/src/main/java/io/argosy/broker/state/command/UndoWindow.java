@@ -15,14 +15,14 @@ public final class UndoWindow {
      * The delay before a shortened topic retention or backup window takes effect, during which an operator can still
      * undo the change. The state machine adds it to a backup window's change, so another value needs a feature level.
      */
-    public static final Duration RETENTION = Duration.ofHours(1);
+    public static final Duration RETENTION_REDUCTION = Duration.ofHours(1);
 
     /**
      * The maximum number of soft-deleted topics that can be restored. The same limit applies separately to consumer
      * groups. Above the limit, the oldest deletion becomes permanent. All replicas must use the same value, so changing
      * it needs a new feature level.
      */
-    public static final int DELETED_MAX = 10_000;
+    public static final int SOFT_DELETED_MAX = 10_000;
 
     private UndoWindow() {}
 

@@ -73,7 +73,7 @@ public final class FeatureLevel implements CommandApplier {
      * result does not depend on how a replica groups entries into batches when it applies them.
      */
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         int level = RaiseFeatureLevel.decode(payload).level();
         if (level > Feature.LEVEL_SUPPORTED) {
             throw new IllegalStateException("the broker group is at feature level " + level
@@ -90,7 +90,7 @@ public final class FeatureLevel implements CommandApplier {
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         if (current != storedLevel) {
             storedLevel = current;
             batch.put(

@@ -23,8 +23,9 @@ public interface MessagePropertyLookup {
     /** Reads all properties of the message that the validator has just parsed, and returns a lookup over them. */
     static MessagePropertyLookup of(ProtoMessageValidator message) {
         Map<String, String> properties = new HashMap<>();
-        message.userProperties((bytes, keyPosition, keyLength, valuePosition, valueLength) -> {
-            properties.put(text(bytes, keyPosition, keyLength), text(bytes, valuePosition, valueLength));
+        message.visitUserProperties((bytes, keyPosition, keyLength, valuePosition, valueLength) -> {
+            properties.put(
+                    decodeString(bytes, keyPosition, keyLength), decodeString(bytes, valuePosition, valueLength));
             return true;
         });
         message.tag().ifPresent(tag -> properties.put(TAGS, tag));
@@ -32,8 +33,8 @@ public interface MessagePropertyLookup {
             properties.put(MESSAGE_ID, message.messageId());
         }
         StringBuilder keys = new StringBuilder();
-        message.keys((bytes, position, length) -> {
-            keys.append(keys.isEmpty() ? "" : " ").append(text(bytes, position, length));
+        message.visitKeys((bytes, position, length) -> {
+            keys.append(keys.isEmpty() ? "" : " ").append(decodeString(bytes, position, length));
             return true;
         });
         if (!keys.isEmpty()) {
@@ -42,7 +43,7 @@ public interface MessagePropertyLookup {
         return name -> Optional.ofNullable(properties.get(name));
     }
 
-    private static String text(ByteBuffer bytes, int position, int length) {
+    private static String decodeString(ByteBuffer bytes, int position, int length) {
         byte[] copy = new byte[length];
         bytes.get(position, copy);
         return new String(copy, StandardCharsets.UTF_8);

@@ -13,7 +13,7 @@ final class SqlLexer {
         /** A reserved word, whose token text is upper case. */
         KEYWORD,
         TEXT,
-        WHOLE,
+        INTEGER,
         DECIMAL,
         SYMBOL,
         END
@@ -42,7 +42,7 @@ final class SqlLexer {
         while (lexer.skipBlanks()) {
             lexer.readToken();
         }
-        lexer.add(Kind.END, "", lexer.position);
+        lexer.addToken(Kind.END, "", lexer.position);
         return lexer.tokens;
     }
 
@@ -73,7 +73,7 @@ final class SqlLexer {
         if (isWordStart(c)) {
             readWord();
         } else if (isDigit(c) || (c == '.' && position + 1 < text.length() && isDigit(text.charAt(position + 1)))) {
-            number();
+            readNumber();
         } else if (c == '\'') {
             readString();
         } else {
@@ -89,13 +89,13 @@ final class SqlLexer {
         String word = text.substring(start, position);
         String upper = word.toUpperCase(Locale.ROOT);
         if (KEYWORDS.contains(upper)) {
-            add(Kind.KEYWORD, upper, start);
+            addToken(Kind.KEYWORD, upper, start);
         } else {
-            add(Kind.WORD, word, start);
+            addToken(Kind.WORD, word, start);
         }
     }
 
-    private void number() {
+    private void readNumber() {
         int start = position;
         boolean decimal = false;
         skipDigits();
@@ -116,7 +116,7 @@ final class SqlLexer {
         if (position < text.length() && isWordStart(text.charAt(position))) {
             throw syntaxError("a number is followed by a letter", position);
         }
-        add(decimal ? Kind.DECIMAL : Kind.WHOLE, number, start);
+        addToken(decimal ? Kind.DECIMAL : Kind.INTEGER, number, start);
     }
 
     private void skipDigits() {
@@ -145,7 +145,7 @@ final class SqlLexer {
                 value.append(c);
                 position++;
             } else {
-                add(Kind.TEXT, value.toString(), start);
+                addToken(Kind.TEXT, value.toString(), start);
                 return;
             }
         }
@@ -155,10 +155,10 @@ final class SqlLexer {
     private void readSymbol(char c) {
         String two = position + 1 < text.length() ? text.substring(position, position + 2) : "";
         if (two.equals("<>") || two.equals(">=") || two.equals("<=")) {
-            add(Kind.SYMBOL, two, position);
+            addToken(Kind.SYMBOL, two, position);
             position += 2;
         } else if ("=<>(),+-".indexOf(c) >= 0) {
-            add(Kind.SYMBOL, String.valueOf(c), position);
+            addToken(Kind.SYMBOL, String.valueOf(c), position);
             position++;
         } else if (c == '"') {
             throw syntaxError("strings must be in single quotes, not double quotes", position);
@@ -168,7 +168,7 @@ final class SqlLexer {
         }
     }
 
-    private void add(Kind kind, String value, int position) {
+    private void addToken(Kind kind, String value, int position) {
         tokens.add(new Token(kind, value, position + 1));
     }
 

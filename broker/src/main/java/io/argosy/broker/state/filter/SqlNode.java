@@ -85,14 +85,14 @@ sealed interface SqlNode {
     record And(SqlNode left, SqlNode right) implements SqlNode {
         @Override
         public Object evaluate(MessagePropertyLookup message) {
-            return combine(left, right, false, message);
+            return evaluateAndOr(left, right, false, message);
         }
     }
 
     record Or(SqlNode left, SqlNode right) implements SqlNode {
         @Override
         public Object evaluate(MessagePropertyLookup message) {
-            return combine(left, right, true, message);
+            return evaluateAndOr(left, right, true, message);
         }
     }
 
@@ -101,7 +101,7 @@ sealed interface SqlNode {
      *
      * @param decisive the operand value that determines the result even if the other operand is unknown
      */
-    private static Object combine(SqlNode left, SqlNode right, boolean decisive, MessagePropertyLookup message) {
+    private static Object evaluateAndOr(SqlNode left, SqlNode right, boolean decisive, MessagePropertyLookup message) {
         Object first = left.evaluate(message);
         if (first.equals(decisive)) {
             return decisive;
@@ -224,10 +224,10 @@ sealed interface SqlNode {
     }
 
     private static Optional<Integer> compareNumbers(Object left, Object right) {
-        return number(left).flatMap(first -> number(right).map(first::compareTo));
+        return toNumber(left).flatMap(first -> toNumber(right).map(first::compareTo));
     }
 
-    private static Optional<BigDecimal> number(Object value) {
+    private static Optional<BigDecimal> toNumber(Object value) {
         if (value instanceof BigDecimal number) {
             return Optional.of(number);
         }

@@ -53,7 +53,7 @@ final class SqlParser {
     private SqlNode parseOr() {
         SqlNode left = parseAnd();
         while (accept("OR")) {
-            left = node(new SqlNode.Or(asBoolean(left), asBoolean(parseAnd())));
+            left = countNode(new SqlNode.Or(asBoolean(left), asBoolean(parseAnd())));
         }
         return left;
     }
@@ -61,7 +61,7 @@ final class SqlParser {
     private SqlNode parseAnd() {
         SqlNode left = parseEquality();
         while (accept("AND")) {
-            left = node(new SqlNode.And(asBoolean(left), asBoolean(parseEquality())));
+            left = countNode(new SqlNode.And(asBoolean(left), asBoolean(parseEquality())));
         }
         return left;
     }
@@ -72,12 +72,12 @@ final class SqlParser {
             if (accept("=")) {
                 left = equalityNode(left, parseComparison());
             } else if (accept("<>")) {
-                left = node(new SqlNode.Not(equalityNode(left, parseComparison())));
+                left = countNode(new SqlNode.Not(equalityNode(left, parseComparison())));
             } else if (accept("IS")) {
                 boolean negated = accept("NOT");
                 expect("NULL");
-                SqlNode isNull = node(new SqlNode.IsNull(left));
-                left = negated ? node(new SqlNode.Not(isNull)) : isNull;
+                SqlNode isNull = countNode(new SqlNode.IsNull(left));
+                left = negated ? countNode(new SqlNode.Not(isNull)) : isNull;
             } else {
                 return left;
             }
@@ -90,7 +90,7 @@ final class SqlParser {
                 throw syntaxError("NULL cannot be compared: write IS NULL or IS NOT NULL");
             }
         }
-        return node(new SqlNode.Equal(left, right));
+        return countNode(new SqlNode.Equal(left, right));
     }
 
     private SqlNode parseComparison() {
@@ -115,7 +115,9 @@ final class SqlParser {
                 left = switch (word) {
                     case "BETWEEN" -> parseBetween(left, negated);
                     case "IN" -> parseIn(left, negated);
-                    default -> node(new SqlNode.SubstringMatch(left, SubstringOperator.valueOf(word), text(), negated));
+                    default ->
+                        countNode(new SqlNode.SubstringMatch(
+                                left, SubstringOperator.valueOf(word), parseStringLiteral(), negated));
                 };
             }
         }
@@ -127,7 +129,7 @@ final class SqlParser {
                 throw syntaxError("only numbers and properties can be compared with <, <=, > or >=");
             }
         }
-        return node(new SqlNode.Comparison(left, order, right));
+        return countNode(new SqlNode.Comparison(left, order, right));
     }
 
     private SqlNode parseBetween(SqlNode value, boolean negated) {
@@ -135,11 +137,11 @@ final class SqlParser {
         expect("AND");
         SqlNode high = parseUnary();
         if (negated) {
-            return node(new SqlNode.Or(
+            return countNode(new SqlNode.Or(
                     comparisonNode(value, ComparisonOperator.LESS, low),
                     comparisonNode(value, ComparisonOperator.GREATER, high)));
         }
-        SqlNode range = node(new SqlNode.And(
+        SqlNode range = countNode(new SqlNode.And(
                 comparisonNode(value, ComparisonOperator.GREATER_OR_EQUAL, low),
                 comparisonNode(value, ComparisonOperator.LESS_OR_EQUAL, high)));
         if (low instanceof SqlNode.Constant first
@@ -159,11 +161,11 @@ final class SqlParser {
         Set<String> texts = new LinkedHashSet<>();
         expect("(");
         do {
-            texts.add(text());
-            node(left);
+            texts.add(parseStringLiteral());
+            countNode(left);
         } while (accept(","));
         expect(")");
-        return node(new SqlNode.In(property, texts, negated));
+        return countNode(new SqlNode.In(property, texts, negated));
     }
 
     private SqlNode parseUnary() {
@@ -174,9 +176,9 @@ final class SqlParser {
         if (accept("+")) {
             found = parseUnary();
         } else if (accept("-")) {
-            found = node(new SqlNode.Negative(parseUnary()));
+            found = countNode(new SqlNode.Negative(parseUnary()));
         } else if (accept("NOT")) {
-            found = node(new SqlNode.Not(asBoolean(parseUnary())));
+            found = countNode(new SqlNode.Not(asBoolean(parseUnary())));
         } else {
             found = parsePrimary();
         }
@@ -194,7 +196,7 @@ final class SqlParser {
         Object value = switch (token.kind()) {
             case WORD -> token;
             case TEXT -> token.text();
-            case WHOLE, DECIMAL -> number(token);
+            case INTEGER, DECIMAL -> parseNumber(token);
             default -> {
                 if (token.is("TRUE") || token.is("FALSE")) {
                     yield token.is("TRUE");
@@ -205,10 +207,10 @@ final class SqlParser {
             }
         };
         position++;
-        return node(value == token ? new SqlNode.Property(token.text()) : new SqlNode.Constant(value));
+        return countNode(value == token ? new SqlNode.Property(token.text()) : new SqlNode.Constant(value));
     }
 
-    private static BigDecimal number(Token token) {
+    private static BigDecimal parseNumber(Token token) {
         try {
             return new BigDecimal(token.text());
         } catch (NumberFormatException tooLarge) {
@@ -217,7 +219,7 @@ final class SqlParser {
         }
     }
 
-    private String text() {
+    private String parseStringLiteral() {
         Token token = current();
         if (token.kind() != Kind.TEXT) {
             throw unexpected("a string in single quotes");
@@ -236,7 +238,7 @@ final class SqlParser {
         return node;
     }
 
-    private SqlNode node(SqlNode node) {
+    private SqlNode countNode(SqlNode node) {
         if (++nodeCount > NODES_MAX) {
             throw new IllegalFilterException("the condition has more than " + NODES_MAX + " parts");
         }

@@ -12,7 +12,7 @@ import java.util.Set;
  */
 public final class AckedOffsets {
 
-    public static final int CHUNK_OFFSETS = OffsetSet.CHUNK_OFFSETS;
+    public static final int OFFSETS_PER_CHUNK = OffsetSet.OFFSETS_PER_CHUNK;
 
     private final OffsetSet aboveBase;
     private long baseOffset;
@@ -33,8 +33,8 @@ public final class AckedOffsets {
     }
 
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
-    long bytes() {
-        return aboveBase.bytes();
+    long memoryBytes() {
+        return aboveBase.memoryBytes();
     }
 
     boolean contains(long offset) {
@@ -49,12 +49,12 @@ public final class AckedOffsets {
         if (first > baseOffset) {
             aboveBase.add(first, end);
         } else {
-            advance(end);
+            advanceBaseOffset(end);
         }
     }
 
     /** Marks all offsets below the given one as acknowledged. */
-    void advance(long offset) {
+    void advanceBaseOffset(long offset) {
         if (offset > baseOffset) {
             baseOffset = aboveBase.nextMissing(offset);
             aboveBase.removeBelow(baseOffset);

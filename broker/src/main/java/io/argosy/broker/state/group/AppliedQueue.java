@@ -1,6 +1,6 @@
 package io.argosy.broker.state.group;
 
-import static io.argosy.broker.state.group.ConsumerProgressStore.LEASE_BLOCK_OFFSETS;
+import static io.argosy.broker.state.group.ConsumerProgressStore.OFFSETS_PER_LEASE_BLOCK;
 
 import io.argosy.broker.state.group.ConsumerProgressStore.StoredQueue;
 import io.argosy.broker.state.store.StateStore;
@@ -19,36 +19,41 @@ final class AppliedQueue {
      * The maximum number of obsolete rows of the acknowledgement bitmap that are deleted one by one. Above it, a
      * RocksDB range deletion is used, which slows reads until the next compaction.
      */
-    private static final int DELETED_ONE_BY_ONE_MAX = 64;
+    private static final int SINGLE_KEY_DELETES_MAX = 64;
 
     final StoredQueue key;
     final QueueProgress progress;
-    private final NavigableSet<Long> storedChunks = new TreeSet<>();
-    private final NavigableSet<Long> storedBlocks = new TreeSet<>();
-    private final Set<Long> dirtyChunks = new TreeSet<>();
-    private final Set<Long> dirtyBlocks = new TreeSet<>();
+    private final NavigableSet<Long> storedAckChunks = new TreeSet<>();
+    private final NavigableSet<Long> storedLeaseBlocks = new TreeSet<>();
+    private final Set<Long> dirtyAckChunks = new TreeSet<>();
+    private final Set<Long> dirtyLeaseBlocks = new TreeSet<>();
 
     AppliedQueue(StoredQueue key, QueueProgress progress) {
         this.key = key;
         this.progress = progress;
-        progress.leases().keySet().forEach(offset -> storedBlocks.add(blockOf(offset)));
-        progress.acked().chunkNumbers().forEach(storedChunks::add);
+        progress.leases().keySet().forEach(offset -> storedLeaseBlocks.add(leaseBlockOf(offset)));
+        progress.acked().chunkNumbers().forEach(storedAckChunks::add);
     }
 
     void apply(ProgressChange change) {
         if (change instanceof ProgressChange.OffsetReset) {
-            dirtyChunks.addAll(storedChunks);
-            dirtyBlocks.addAll(storedBlocks);
+            dirtyAckChunks.addAll(storedAckChunks);
+            dirtyLeaseBlocks.addAll(storedLeaseBlocks);
         }
         change.applyTo(progress);
         if (change instanceof ProgressChange.Acked acked) {
-            long end = acked.first() + acked.count();
-            markDirty(acked.first(), end, AckedOffsets.CHUNK_OFFSETS, dirtyChunks);
+            long end = acked.firstOffset() + acked.count();
+            markDirty(acked.firstOffset(), end, AckedOffsets.OFFSETS_PER_CHUNK, dirtyAckChunks);
             // Leases (records of in-flight messages) are stored in one row per block of offsets. An acknowledged
             // range may cover millions of offsets. So mark a block as changed only if it has a stored row.
-            dirtyBlocks.addAll(storedBlocks.subSet(blockOf(acked.first()), true, blockOf(end), true));
+            dirtyLeaseBlocks.addAll(
+                    storedLeaseBlocks.subSet(leaseBlockOf(acked.firstOffset()), true, leaseBlockOf(end), true));
         } else if (change instanceof ProgressChange.Leased leased) {
-            markDirty(leased.first(), leased.first() + leased.count(), LEASE_BLOCK_OFFSETS, dirtyBlocks);
+            markDirty(
+                    leased.firstOffset(),
+                    leased.firstOffset() + leased.count(),
+                    OFFSETS_PER_LEASE_BLOCK,
+                    dirtyLeaseBlocks);
         }
     }
 
@@ -59,44 +64,44 @@ final class AppliedQueue {
     }
 
     void persist(StateStore.Batch batch) {
-        long base = progress.base();
+        long base = progress.baseOffset();
         ConsumerProgressStore.putQueueHeader(batch, key, progress);
-        long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
-        NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
-        if (passed.size() > DELETED_ONE_BY_ONE_MAX) {
+        long baseChunk = base / AckedOffsets.OFFSETS_PER_CHUNK;
+        NavigableSet<Long> passed = storedAckChunks.headSet(baseChunk, false);
+        if (passed.size() > SINGLE_KEY_DELETES_MAX) {
             // Many rows of the acknowledgement bitmap are obsolete, so delete them as a range. This happens when an
             // old message is finally acknowledged after millions of later ones.
-            ConsumerProgressStore.deleteChunksBelow(batch, key, baseChunk);
+            ConsumerProgressStore.deleteAckChunksBelow(batch, key, baseChunk);
             passed.clear();
         }
         // Rewrite or delete all stored acknowledgement and lease rows up to the lowest unacknowledged offset.
         // Include the rows that contain that offset, because it may have advanced into the middle of a row.
-        dirtyChunks.addAll(storedChunks.headSet(baseChunk, true));
-        dirtyBlocks.addAll(storedBlocks.headSet(base / LEASE_BLOCK_OFFSETS, true));
-        for (long number : dirtyChunks) {
+        dirtyAckChunks.addAll(storedAckChunks.headSet(baseChunk, true));
+        dirtyLeaseBlocks.addAll(storedLeaseBlocks.headSet(base / OFFSETS_PER_LEASE_BLOCK, true));
+        for (long number : dirtyAckChunks) {
             Optional<long[]> words = progress.acked().chunk(number);
             if (words.isPresent()) {
-                ConsumerProgressStore.putChunk(batch, key, number, words.get());
-                storedChunks.add(number);
-            } else if (storedChunks.remove(number)) {
-                ConsumerProgressStore.deleteChunk(batch, key, number);
+                ConsumerProgressStore.putAckChunk(batch, key, number, words.get());
+                storedAckChunks.add(number);
+            } else if (storedAckChunks.remove(number)) {
+                ConsumerProgressStore.deleteAckChunk(batch, key, number);
             }
         }
-        for (long number : dirtyBlocks) {
-            long first = number * LEASE_BLOCK_OFFSETS;
-            var leases = progress.leases(first, first + LEASE_BLOCK_OFFSETS);
+        for (long number : dirtyLeaseBlocks) {
+            long first = number * OFFSETS_PER_LEASE_BLOCK;
+            var leases = progress.leases(first, first + OFFSETS_PER_LEASE_BLOCK);
             if (!leases.isEmpty()) {
                 ConsumerProgressStore.putLeases(batch, key, number, leases);
-                storedBlocks.add(number);
-            } else if (storedBlocks.remove(number)) {
+                storedLeaseBlocks.add(number);
+            } else if (storedLeaseBlocks.remove(number)) {
                 ConsumerProgressStore.deleteLeases(batch, key, number);
             }
         }
-        dirtyChunks.clear();
-        dirtyBlocks.clear();
+        dirtyAckChunks.clear();
+        dirtyLeaseBlocks.clear();
     }
 
-    private static long blockOf(long offset) {
-        return offset / LEASE_BLOCK_OFFSETS;
+    private static long leaseBlockOf(long offset) {
+        return offset / OFFSETS_PER_LEASE_BLOCK;
     }
 }

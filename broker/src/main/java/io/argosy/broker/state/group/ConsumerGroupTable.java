@@ -51,7 +51,7 @@ import java.util.stream.Stream;
  */
 public final class ConsumerGroupTable implements ConsumerGroupViews, CommandApplier {
 
-    private static final int DELETIONS_MAX = 1000;
+    private static final int TOMBSTONES_MAX = 1000;
 
     /**
      * After a deleted topic is restored, push consumers get this long to acknowledge the messages that they still hold.
@@ -64,7 +64,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * The consumer groups that are deleted but can still be restored, by id. Their progress is frozen, except that it
      * is removed for a topic that is deleted permanently.
      */
-    private final Map<Integer, Group> softDeleted = new TreeMap<>();
+    private final Map<Integer, Group> softDeletedGroups = new TreeMap<>();
 
     private final IntPredicate topicExists;
     private final IntPredicate topicVisible;
@@ -73,7 +73,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final BooleanSupplier ackTimeoutsOn;
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
-    private int firstAtLevel11;
+    private int firstGroupIdWithAckTimeout;
     /**
      * The lowest nonce (delivery number) that a newly created consumer group accepts in a receipt handle. Lower nonces
      * may come from a deleted consumer group of the same name.
@@ -82,12 +82,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     // The number of changes to consumer group settings since this process started. The count differs between replicas,
     // so the result of applying a log entry must not depend on it.
-    private long settingsChanges;
+    private long settingsChangeCount;
     /**
      * The most recently deleted consumer groups by name, each with the modification time of its settings. Settings are
      * copied between brokers, and without this record a copy could recreate a deleted consumer group.
      */
-    private final Map<String, Long> deletions = new LinkedHashMap<>();
+    private final Map<String, Long> tombstoneMillisByGroup = new LinkedHashMap<>();
 
     // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
     private final Set<AppliedQueue> dirtyQueues = new LinkedHashSet<>();
@@ -99,7 +99,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private final List<Integer> purgedGroupIds = new ArrayList<>();
     private final Set<RemovedTopic> removedTopics = new LinkedHashSet<>();
-    private boolean firstAtLevel11Unwritten;
+    private boolean firstAckTimeoutGroupIdDirty;
     private boolean countersDirty;
 
     private record RemovedTopic(int groupId, int topicId) {}
@@ -136,13 +136,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         dirtyGroups.clear();
         dirtyFilters.clear();
         deletedTopics.clear();
-        softDeleted.clear();
+        softDeletedGroups.clear();
         rowsToDelete.clear();
         purgedGroupIds.clear();
         removedTopics.clear();
-        firstAtLevel11Unwritten = false;
+        firstAckTimeoutGroupIdDirty = false;
         countersDirty = false;
-        settingsChanges++;
+        settingsChangeCount++;
         load(store);
     }
 
@@ -150,13 +150,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         ConsumerProgressStore.GroupCounters counters = ConsumerProgressStore.loadCounters(store);
         lastGroupId = counters.lastGroupId();
         minValidNonce = counters.minValidNonce();
-        firstAtLevel11 = ConsumerProgressStore.loadFirstAtLevel11(store);
+        firstGroupIdWithAckTimeout = ConsumerProgressStore.loadFirstAckTimeoutGroupId(store);
         for (StoredGroup stored : ConsumerProgressStore.loadGroups(store)) {
             Group group = new Group(stored);
-            if (stored.deletedUntilMillis() == 0) {
+            if (stored.restorableUntilMillis() == 0) {
                 groups.put(stored.name(), group);
             } else {
-                softDeleted.put(stored.groupId(), group);
+                softDeletedGroups.put(stored.groupId(), group);
             }
             lastGroupId = Math.max(lastGroupId, stored.groupId());
             ConsumerProgressStore.loadProgress(
@@ -168,7 +168,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     group.filters::put);
         }
         deletionCounts.load(store);
-        groups.forEach((name, group) -> group.topics.keySet().forEach(id -> deletionCounts.loadReader(name, id)));
+        groups.forEach(
+                (name, group) -> group.topics.keySet().forEach(id -> deletionCounts.loadConsumerGroup(name, id)));
         if (!deletionCounts.isReplicated()) {
             restartDeletionCounts();
         }
@@ -196,11 +197,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         switch (Command.kindOf(payload)) {
             case DELETE_GROUP -> delete(DeleteConsumerGroup.decode(payload));
             case DELETED_GROUP -> {
-                return resolveDeletion(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
+                return restoreOrPurge(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
             }
             case FORGET_TOPIC -> deleteTopicProgress(DeleteTopicProgress.decode(payload));
             case CONFIGURE_GROUP -> configure(ConfigureConsumerGroup.decode(payload), entryTimeMillis);
@@ -218,24 +219,24 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = Objects.requireNonNull(groups.get(command.name()));
         StoredGroup old = group.stored;
         ConsumerGroupSettings requested = command.settings();
-        if (command.syncedCopy() && !requested.isNewerThan(old.settings())) {
+        if (command.copiedFromOtherBrokerGroup() && !requested.isNewerThan(old.settings())) {
             return;
         }
-        ConsumerGroupSettings settings = command.syncedCopy()
+        ConsumerGroupSettings settings = command.copiedFromOtherBrokerGroup()
                 ? requested
                 : old.settings()
                         .mergedWith(requested)
-                        .withChangeTime(SettingsTimestamp.after(
+                        .withChangeTime(SettingsTimestamp.afterOperatorChange(
                                 old.settings().changedMillis(), requested.changedMillis(), entryTimeMillis));
         group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.minValidNonce(), settings);
-        group.createdBySync = command.syncedCopy() && (isNew || group.createdBySync);
-        settingsChanges++;
+        group.createdBySettingsSync = command.copiedFromOtherBrokerGroup() && (isNew || group.createdBySettingsSync);
+        settingsChangeCount++;
         dirtyGroups.add(group);
     }
 
     /** Returns a counter of the changes to any consumer group's settings since this process started. */
-    public synchronized long settingsChanges() {
-        return settingsChanges;
+    public synchronized long settingsChangeCount() {
+        return settingsChangeCount;
     }
 
     /**
@@ -245,7 +246,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized boolean shouldSyncSettings(String name, ConsumerGroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
                 ? theirs.isNewerThan(settings(name))
-                : theirs.hasEffect(nowMillis) && theirs.changedMillis() > deletions.getOrDefault(name, -1L);
+                : theirs.hasEffect(nowMillis)
+                        && theirs.changedMillis() > tombstoneMillisByGroup.getOrDefault(name, -1L);
     }
 
     /**
@@ -253,19 +255,20 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * case an operator's request to create it here must still succeed, because the copy may have overtaken that
      * request.
      */
-    public synchronized boolean existsOnlyBySync(String name) {
+    public synchronized boolean existsOnlyThroughSettingsSync(String name) {
         Group group = groups.get(name);
-        return group != null && group.createdBySync;
+        return group != null && group.createdBySettingsSync;
     }
 
     /**
      * Makes the given consumer groups start at offset 0 of a topic that was just added to this broker group. They
      * already read the topic in other broker groups, and must not miss any message here. Applier thread only.
      */
-    public synchronized void onTopicExtended(
+    public synchronized void onTopicExtendedToBrokerGroup(
             int topicId, int queueCount, List<Subscriber> readers, long entryTimeMillis) {
         for (Subscriber reader : readers) {
-            ProgressChange start = reader.pulls() ? new ProgressChange.PullCommitted(0) : new ProgressChange.Opened(0);
+            ProgressChange start =
+                    reader.usesPullOffsets() ? new ProgressChange.PullCommitted(0) : new ProgressChange.Opened(0);
             List<QueueChange> changes = IntStream.range(0, queueCount)
                     .mapToObj(queueId -> new QueueChange(new GroupQueueKey(reader.group(), topicId, queueId), start))
                     .toList();
@@ -337,7 +340,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = groups.get(name);
         boolean predatesFeature = group == null
                 ? !ackTimeoutsOn.getAsBoolean()
-                : firstAtLevel11 == 0 || group.stored.groupId() < firstAtLevel11;
+                : firstGroupIdWithAckTimeout == 0 || group.stored.groupId() < firstGroupIdWithAckTimeout;
         Duration fallback = fifo || predatesFeature
                 ? ConsumerGroupSettings.ACK_TIMEOUT_MAX
                 : ConsumerGroupSettings.ACK_TIMEOUT_DEFAULT;
@@ -351,18 +354,18 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      *
      * @return whether the message was acknowledged
      */
-    public synchronized boolean ackLeased(LeasedMessage settled) {
+    public synchronized boolean ackLeasedMessage(LeasedMessage settled) {
         Group group = groups.get(settled.group());
         Optional<AppliedQueue> queue = leasedQueue(settled);
         if (group != null && queue.isPresent()) {
             queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));
-            group.changes++;
+            group.progressChangeCount++;
             dirtyQueues.add(queue.get());
         }
         return queue.isPresent();
     }
 
-    /** Returns whether {@link #ackLeased} would succeed. */
+    /** Returns whether {@link #ackLeasedMessage} would succeed. */
     public synchronized boolean hasLease(LeasedMessage settled) {
         return leasedQueue(settled).isPresent();
     }
@@ -381,26 +384,28 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             return;
         }
         minValidNonce = Math.max(minValidNonce, command.minValidNonce());
-        group.topics.keySet().forEach(topicId -> deletionCounts.removeReader(command.name(), topicId));
-        if (command.untilMillis() == 0) {
+        group.topics.keySet().forEach(topicId -> deletionCounts.removeConsumerGroup(command.name(), topicId));
+        if (command.restorableUntilMillis() == 0) {
             purge(group);
         } else {
-            moveGroupRow(group, group.stored.deletedUntil(command.untilMillis()));
-            softDeleted.put(group.stored.groupId(), group);
-            if (softDeleted.size() > UndoWindow.DELETED_MAX) {
-                purge(Collections.min(softDeleted.values(), comparingLong(each -> each.stored.deletedUntilMillis())));
+            moveGroupRow(group, group.stored.asSoftDeletedUntil(command.restorableUntilMillis()));
+            softDeletedGroups.put(group.stored.groupId(), group);
+            if (softDeletedGroups.size() > UndoWindow.SOFT_DELETED_MAX) {
+                purge(Collections.min(
+                        softDeletedGroups.values(), comparingLong(each -> each.stored.restorableUntilMillis())));
             }
         }
-        deletions.remove(command.name());
-        deletions.put(command.name(), group.stored.settings().changedMillis());
-        if (deletions.size() > DELETIONS_MAX) {
-            deletions.remove(deletions.keySet().iterator().next());
+        tombstoneMillisByGroup.remove(command.name());
+        tombstoneMillisByGroup.put(command.name(), group.stored.settings().changedMillis());
+        if (tombstoneMillisByGroup.size() > TOMBSTONES_MAX) {
+            tombstoneMillisByGroup.remove(
+                    tombstoneMillisByGroup.keySet().iterator().next());
         }
     }
 
     /** Deletes the consumer group and its progress permanently. */
     private void purge(Group group) {
-        softDeleted.remove(group.stored.groupId());
+        softDeletedGroups.remove(group.stored.groupId());
         group.topics.values().forEach(queues -> dirtyQueues.removeAll(queues.values()));
         group.topics.keySet().forEach(topicId -> deletionCounts.remove(group.stored.groupId(), topicId));
         dirtyGroups.remove(group);
@@ -416,15 +421,15 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         dirtyGroups.add(group);
     }
 
-    private synchronized Result resolveDeletion(RestoreOrPurgeDeleted command, long entryTimeMillis) {
-        Group group = softDeleted.get(command.id());
+    private synchronized Result restoreOrPurge(RestoreOrPurgeDeleted command, long entryTimeMillis) {
+        Group group = softDeletedGroups.get(command.id());
         Group other = groups.get(command.name());
         if (group == null) {
             return other != null && other.stored.groupId() == command.id() ? Result.DONE : Result.MISSING;
         }
         StoredGroup old = group.stored;
         if (command.action() == UndoWindow.Action.GONE) {
-            if (old.deletedUntilMillis() != command.untilMillis()) {
+            if (old.restorableUntilMillis() != command.restorableUntilMillis()) {
                 return Result.MISSING;
             }
             purge(group);
@@ -433,20 +438,25 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (other != null && command.action() == UndoWindow.Action.BACK) {
             return Result.NAME_TAKEN;
         }
-        softDeleted.remove(old.groupId());
+        softDeletedGroups.remove(old.groupId());
         ConsumerGroupSettings settings = old.settings();
         if (command.action() == UndoWindow.Action.REPLACE) {
             settings = settings.withChangeTime(SettingsTimestamp.ofReplacement(
                     settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
             delete(new DeleteConsumerGroup(
-                    command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
+                    command.timestampMillis(),
+                    command.name(),
+                    command.settingsMillisOrNonce(),
+                    command.restorableUntilMillis()));
         }
         moveGroupRow(
-                group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
+                group,
+                new StoredGroup(
+                        command.name(), old.groupId(), old.createdMillis(), command.settingsMillisOrNonce(), settings));
         groups.put(command.name(), group);
-        group.topics.keySet().forEach(topicId -> deletionCounts.addReader(command.name(), topicId));
-        group.changes++;
-        settingsChanges++;
+        group.topics.keySet().forEach(topicId -> deletionCounts.addConsumerGroup(command.name(), topicId));
+        group.progressChangeCount++;
+        settingsChangeCount++;
         return Result.DONE;
     }
 
@@ -455,21 +465,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      *
      * @param topicIds the topics in which the group has progress
      */
-    public record DeletedGroup(String name, int groupId, long untilMillis, List<Integer> topicIds) {}
+    public record DeletedGroup(String name, int groupId, long restorableUntilMillis, List<Integer> topicIds) {}
 
     /** Returns the soft-deleted consumer groups, sorted by id. */
     public synchronized List<DeletedGroup> deleted() {
-        return softDeleted.values().stream()
+        return softDeletedGroups.values().stream()
                 .map(group -> new DeletedGroup(
                         group.stored.name(),
                         group.stored.groupId(),
-                        group.stored.deletedUntilMillis(),
+                        group.stored.restorableUntilMillis(),
                         List.copyOf(group.topics.keySet())))
                 .toList();
     }
 
     private Stream<Group> stored() {
-        return Stream.concat(groups.values().stream(), softDeleted.values().stream());
+        return Stream.concat(groups.values().stream(), softDeletedGroups.values().stream());
     }
 
     private Optional<Group> findGroup(String name) {
@@ -501,7 +511,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = groups.get(command.group());
         if (group != null) {
             deleteTopicProgress(group, command.topicId());
-            deletionCounts.removeReader(command.group(), command.topicId());
+            deletionCounts.removeConsumerGroup(command.group(), command.topicId());
             removedTopics.add(new RemovedTopic(group.stored.groupId(), command.topicId()));
         }
     }
@@ -536,7 +546,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         int groupId = group.stored.groupId();
         Map<Integer, AppliedQueue> queues = group.topics.computeIfAbsent(ref.topicId(), topic -> new TreeMap<>());
         if (queues.isEmpty()) {
-            deletionCounts.addReader(ref.group(), ref.topicId());
+            deletionCounts.addConsumerGroup(ref.group(), ref.topicId());
             deletionCounts.startCounting(groupId, ref.topicId(), Set.of());
         }
         AppliedQueue queue = queues.get(ref.queueId());
@@ -546,17 +556,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             queue.apply(change);
             deletionCounts.onQueueStarted(queue.key, queue.progress.firstUnread());
         } else {
-            deletionCounts.beforeChange(queue.key, queue.progress, change);
+            deletionCounts.beforeProgressChange(queue.key, queue.progress, change);
             queue.apply(change);
         }
-        group.changes++;
+        group.progressChangeCount++;
         dirtyQueues.add(queue);
     }
 
     @Override
-    public synchronized void index(StateStore.Batch batch) {
+    public synchronized void writeChanges(StateStore.Batch batch) {
         // Delete first, because a new consumer group may already reuse the name of a deleted one.
-        rowsToDelete.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
+        rowsToDelete.forEach(group -> ConsumerProgressStore.deleteGroupRow(batch, group));
         purgedGroupIds.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
         if (!rowsToDelete.isEmpty() || countersDirty) {
             countersDirty = false;
@@ -566,9 +576,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         rowsToDelete.clear();
         purgedGroupIds.clear();
         dirtyGroups.forEach(group -> ConsumerProgressStore.putGroup(batch, group.stored));
-        if (firstAtLevel11Unwritten) {
-            ConsumerProgressStore.putFirstAtLevel11(batch, firstAtLevel11);
-            firstAtLevel11Unwritten = false;
+        if (firstAckTimeoutGroupIdDirty) {
+            ConsumerProgressStore.putFirstAckTimeoutGroupId(batch, firstGroupIdWithAckTimeout);
+            firstAckTimeoutGroupIdDirty = false;
         }
         for (int topicId : deletedTopics) {
             stored().forEach(group -> ConsumerProgressStore.deleteTopic(batch, group.stored.groupId(), topicId));
@@ -610,7 +620,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Used after a restore from a backup. The messages that were in flight are redelivered at once, without using up a
      * delivery attempt. Applier thread only.
      */
-    public synchronized void invalidateHandles(long belowNonce, long entryTimeMillis) {
+    public synchronized void invalidateReceiptHandles(long belowNonce, long entryTimeMillis) {
         minValidNonce = Math.max(minValidNonce, belowNonce);
         countersDirty = true;
         stored().forEach(group -> {
@@ -621,7 +631,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     old.createdMillis(),
                     minValidNonce,
                     old.settings(),
-                    old.deletedUntilMillis());
+                    old.restorableUntilMillis());
             dirtyGroups.add(group);
             Predicate<Lease> inFlight = lease -> !lease.clientId().isEmpty();
             for (Map<Integer, AppliedQueue> queues : group.topics.values()) {
@@ -647,7 +657,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private void releaseLeases(AppliedQueue queue, long atMillis, Predicate<Lease> selected) {
         new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
             if (selected.test(lease)) {
-                Lease ended = lease.isStale() ? lease.visibleAt(atMillis) : lease.asReleased(false, atMillis);
+                Lease ended = lease.isStale() ? lease.withVisibleAt(atMillis) : lease.asReleased(false, atMillis);
                 queue.apply(new ProgressChange.Leased(offset, 1, ended));
                 dirtyQueues.add(queue);
             }
@@ -658,13 +668,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Returns the lowest nonce (delivery number) of a valid receipt handle for this consumer group. Lower nonces belong
      * to a deleted predecessor with the same name.
      */
-    public synchronized long handlesFrom(String group) {
+    public synchronized long minValidHandleNonce(String group) {
         return findGroup(group).map(known -> known.stored.minValidNonce()).orElse(minValidNonce);
     }
 
     /** Returns a counter that increases with each change of the consumer group's progress; 0 if it does not exist. */
-    public synchronized long changes(String group) {
-        return findGroup(group).map(known -> known.changes).orElse(0L);
+    public synchronized long progressChangeCount(String group) {
+        return findGroup(group).map(known -> known.progressChangeCount).orElse(0L);
     }
 
     /**
@@ -673,7 +683,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     public boolean hasReadRetainedMessages(String name) {
         // As in group(), look up the offsets outside the lock.
-        Map<GroupQueueKey, Long> minOffsets = firstUnread(name);
+        Map<GroupQueueKey, Long> minOffsets = firstUnreadOffsetsByQueue(name);
         minOffsets.replaceAll((queue, unread) -> offsetRanges.minOffset(queue.topicId(), queue.queueId()));
         synchronized (this) {
             return queuesOf(name)
@@ -691,13 +701,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** Returns copies of a consumer group's progress in a topic, by queue id. Queues without progress are omitted. */
-    public synchronized Map<Integer, QueueProgress> copyOf(String group, int topicId) {
+    public synchronized Map<Integer, QueueProgress> copyProgress(String group, int topicId) {
         Map<Integer, QueueProgress> copies = new TreeMap<>();
         queuesOf(group, topicId).forEach((queueId, queue) -> copies.put(queueId, new QueueProgress(queue.progress)));
         return copies;
     }
 
-    public synchronized Optional<QueueProgress> copyOf(GroupQueueKey queue) {
+    public synchronized Optional<QueueProgress> copyProgress(GroupQueueKey queue) {
         return find(queue).map(applied -> new QueueProgress(applied.progress));
     }
 
@@ -714,7 +724,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public Optional<GroupView> group(String name) {
         // Look up the queues' offset ranges outside the lock. The lookup may read the store, and holding the lock
         // meanwhile would block the applier thread.
-        Map<GroupQueueKey, Long> unread = firstUnread(name);
+        Map<GroupQueueKey, Long> unread = firstUnreadOffsetsByQueue(name);
         for (int topicId :
                 unread.keySet().stream().map(GroupQueueKey::topicId).distinct().toList()) {
             IntStream.range(0, deletionCounts.queueCount(topicId))
@@ -732,7 +742,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     @Override
-    public long deletedWithoutGroup(int topicId) {
+    public long messagesDeletedWithoutConsumerGroup(int topicId) {
         // As in group(), look up the offsets outside the lock.
         List<Long> minOffsets = IntStream.range(0, deletionCounts.queueCount(topicId))
                 .mapToObj(queueId -> offsetRanges.minOffset(topicId, queueId))
@@ -755,7 +765,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return new Range(end > firstUnread ? offsetRanges.minOffset(queue.topicId(), queue.queueId()) : 0, end);
     }
 
-    private synchronized Map<GroupQueueKey, Long> firstUnread(String name) {
+    private synchronized Map<GroupQueueKey, Long> firstUnreadOffsetsByQueue(String name) {
         Map<GroupQueueKey, Long> unread = new HashMap<>();
         queuesOf(name).forEach(queue -> unread.put(keyOf(name, queue), queue.progress.firstUnread()));
         return unread;
@@ -812,7 +822,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     /** Counts the unacknowledged messages that were redelivered, or negatively acknowledged with a reason. */
-    public synchronized long countFailing(String name, int topicId) {
+    public synchronized long countFailingMessages(String name, int topicId) {
         return queuesOf(name, topicId).values().stream()
                 .flatMap(queue -> queue.progress.leases().values().stream())
                 .filter(lease -> lease.attempt() > 1 || !lease.failure().isEmpty())
@@ -839,7 +849,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public synchronized List<FirstUnreadOffset> firstUnreadOffsets(int topicId) {
         List<FirstUnreadOffset> unread = new ArrayList<>();
         deletionCounts
-                .readers(topicId)
+                .consumerGroupsOf(topicId)
                 .forEach(name -> queuesOf(name, topicId)
                         .forEach((queueId, queue) ->
                                 unread.add(new FirstUnreadOffset(name, queueId, queue.progress.firstUnread()))));
@@ -863,9 +873,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 new StoredGroup(name, ++lastGroupId, createdMillis, minValidNonce, ConsumerGroupSettings.NONE));
         groups.put(name, group);
         dirtyGroups.add(group);
-        if (firstAtLevel11 == 0 && ackTimeoutsOn.getAsBoolean()) {
-            firstAtLevel11 = lastGroupId;
-            firstAtLevel11Unwritten = true;
+        if (firstGroupIdWithAckTimeout == 0 && ackTimeoutsOn.getAsBoolean()) {
+            firstGroupIdWithAckTimeout = lastGroupId;
+            firstAckTimeoutGroupIdDirty = true;
         }
     }
 
@@ -873,9 +883,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
         StoredGroup stored;
         /** The number of changes to this consumer group's progress since this process started. */
-        long changes;
+        long progressChangeCount;
         /** Whether this consumer group was created only by copying its settings from other brokers. Not persisted. */
-        boolean createdBySync;
+        boolean createdBySettingsSync;
 
         final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
 

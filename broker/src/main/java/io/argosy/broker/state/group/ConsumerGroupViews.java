@@ -20,7 +20,7 @@ public interface ConsumerGroupViews {
      * Returns how many messages were deleted from a topic while no consumer group read it, or from a dead-letter queue
      * before its first redrive. May block on the state store.
      */
-    long deletedWithoutGroup(int topicId);
+    long messagesDeletedWithoutConsumerGroup(int topicId);
 
     /** Returns whether the counts of deleted messages are replicated. They are reset when this becomes true. */
     boolean hasReplicatedDeletionCounts();
@@ -55,24 +55,24 @@ public interface ConsumerGroupViews {
     /**
      * A snapshot of a consumer group's progress in one queue.
      *
-     * @param base the lowest offset that is neither acknowledged nor skipped; later offsets may already be acknowledged
-     * @param ackedAboveBase the number of acknowledged offsets above {@code base}
+     * @param baseOffset the lowest offset that is neither acknowledged nor skipped; later offsets may already be acknowledged
+     * @param ackedAboveBase the number of acknowledged offsets above {@code baseOffset}
      * @param inFlight the number of messages delivered at least once and not acknowledged
      * @param lag the number of retained messages that the group has not acknowledged
      * @param pullOffset the offset committed by a pull consumer
-     * @param deletedUnread the number of messages deleted before the group acknowledged them; see {@link DeletionCounts}
-     * @param end the offset that the queue's next message will get
+     * @param deletedUnreadCount the number of messages deleted before the group acknowledged them; see {@link DeletionCounts}
+     * @param endOffset the offset that the queue's next message will get
      */
     record QueueView(
             int topicId,
             int queueId,
-            long base,
+            long baseOffset,
             long ackedAboveBase,
             long inFlight,
             long lag,
             OptionalLong pullOffset,
-            long deletedUnread,
-            long end) {}
+            long deletedUnreadCount,
+            long endOffset) {}
 
     /**
      * Returns the filters that current or recent members of the consumer group use for the topic, sorted by expression.
@@ -88,9 +88,9 @@ public interface ConsumerGroupViews {
     /**
      * An unacknowledged message that was delivered more than once.
      *
-     * @param untilMillis when the current attempt expires, or the next one may begin
+     * @param invisibleUntilMillis when the current attempt expires, or the next one may begin
      */
-    record FailingMessageView(int topicId, int queueId, long offset, int attempts, long untilMillis) {}
+    record FailingMessageView(int topicId, int queueId, long offset, int attempts, long invisibleUntilMillis) {}
 
     /**
      * Returns the first unread offset of each consumer group in each queue of the topic. The message at that offset may

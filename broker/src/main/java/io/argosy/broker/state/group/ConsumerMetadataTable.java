@@ -41,18 +41,18 @@ public final class ConsumerMetadataTable implements CommandApplier {
      */
     static final int RECORDS_MAX = 50_000;
 
-    private static final byte[] PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] PREFIX_END = "consumer;".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_PREFIX_END = "consumer;".getBytes(StandardCharsets.US_ASCII);
 
-    private record Row(UpdateConsumerMetadata.Change change, long order) {}
+    private record Row(UpdateConsumerMetadata.Change change, long writeOrder) {}
 
-    private final Map<UUID, UpdateConsumerMetadata.Change> byDigest = new HashMap<>();
+    private final Map<UUID, UpdateConsumerMetadata.Change> recordsByDigest = new HashMap<>();
 
     /**
      * The keys of the records, oldest first, by the user who last changed them. A full table evicts the oldest record
      * of the user with the most records.
      */
-    private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
+    private final Map<String, Set<UUID>> digestsByOwner = new TreeMap<>();
 
     private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.META);
 
@@ -62,7 +62,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     /** Returns the value of the record whose key is the given hash, or 0 if there is none. */
     public synchronized long get(UUID digest) {
-        UpdateConsumerMetadata.Change record = byDigest.get(digest);
+        UpdateConsumerMetadata.Change record = recordsByDigest.get(digest);
         return record == null ? 0 : record.value();
     }
 
@@ -73,24 +73,24 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     @Override
     public synchronized void reload(StateStore store) {
-        byDigest.clear();
-        byOwner.clear();
+        recordsByDigest.clear();
+        digestsByOwner.clear();
         pendingWrites.clear();
         List<Row> rows = new ArrayList<>();
-        store.scan(Family.META, PREFIX, PREFIX_END, (key, value) -> {
-            ByteBuffer name = ByteBuffer.wrap(key).position(PREFIX.length);
+        store.scan(Family.META, KEY_PREFIX, KEY_PREFIX_END, (key, value) -> {
+            ByteBuffer name = ByteBuffer.wrap(key).position(KEY_PREFIX.length);
             UUID digest = new UUID(name.getLong(), name.getLong());
             String owner = StandardCharsets.UTF_8.decode(name).toString();
             ByteBuffer fields = ByteBuffer.wrap(value);
             rows.add(new Row(new UpdateConsumerMetadata.Change(owner, digest, fields.getLong()), fields.getLong()));
             return true;
         });
-        rows.sort(Comparator.comparingLong(Row::order));
+        rows.sort(Comparator.comparingLong(Row::writeOrder));
         rows.forEach(row -> add(row.change));
     }
 
     @Override
-    public synchronized Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public synchronized Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         long order = entry.index() * UpdateConsumerMetadata.CHANGES_MAX;
         for (UpdateConsumerMetadata.Change change :
                 UpdateConsumerMetadata.decode(payload).changes()) {
@@ -102,8 +102,8 @@ public final class ConsumerMetadataTable implements CommandApplier {
                 pendingWrites.put(key(change), value.array());
             }
             order++;
-            if (byDigest.size() > RECORDS_MAX) {
-                delete(Collections.max(byOwner.values(), Comparator.comparingInt(Set::size))
+            if (recordsByDigest.size() > RECORDS_MAX) {
+                delete(Collections.max(digestsByOwner.values(), Comparator.comparingInt(Set::size))
                         .iterator()
                         .next());
             }
@@ -112,32 +112,34 @@ public final class ConsumerMetadataTable implements CommandApplier {
     }
 
     private void add(UpdateConsumerMetadata.Change record) {
-        byDigest.put(record.digest(), record);
-        byOwner.computeIfAbsent(record.owner(), first -> new LinkedHashSet<>()).add(record.digest());
+        recordsByDigest.put(record.digest(), record);
+        digestsByOwner
+                .computeIfAbsent(record.owner(), first -> new LinkedHashSet<>())
+                .add(record.digest());
     }
 
     private void delete(UUID digest) {
-        UpdateConsumerMetadata.Change record = byDigest.remove(digest);
+        UpdateConsumerMetadata.Change record = recordsByDigest.remove(digest);
         if (record == null) {
             return;
         }
-        Set<UUID> owned = requireNonNull(byOwner.get(record.owner()));
+        Set<UUID> owned = requireNonNull(digestsByOwner.get(record.owner()));
         owned.remove(digest);
         if (owned.isEmpty()) {
-            byOwner.remove(record.owner());
+            digestsByOwner.remove(record.owner());
         }
         pendingWrites.delete(key(record));
     }
 
     @Override
-    public synchronized void index(StateStore.Batch batch) {
+    public synchronized void writeChanges(StateStore.Batch batch) {
         pendingWrites.drainTo(batch);
     }
 
     private static byte[] key(UpdateConsumerMetadata.Change change) {
         byte[] owner = change.owner().getBytes(StandardCharsets.UTF_8);
-        return ByteBuffer.allocate(PREFIX.length + 16 + owner.length)
-                .put(PREFIX)
+        return ByteBuffer.allocate(KEY_PREFIX.length + 16 + owner.length)
+                .put(KEY_PREFIX)
                 .putLong(change.digest().getMostSignificantBits())
                 .putLong(change.digest().getLeastSignificantBits())
                 .put(owner)

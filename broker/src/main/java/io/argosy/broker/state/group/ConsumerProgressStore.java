@@ -44,18 +44,18 @@ import java.util.function.BiConsumer;
  */
 final class ConsumerProgressStore {
 
-    static final int LEASE_BLOCK_OFFSETS = 256;
+    static final int OFFSETS_PER_LEASE_BLOCK = 256;
 
     private static final byte VERSION = 1;
-    private static final byte VERSION_ATTRIBUTES = 2;
-    private static final byte VERSION_OFFSET_RESET = 2;
-    private static final byte VERSION_FAILURES = 2;
+    private static final byte VERSION_WITH_ATTRIBUTES = 2;
+    private static final byte VERSION_WITH_OFFSET_RESET = 2;
+    private static final byte VERSION_WITH_FAILURES = 2;
     private static final byte MIN_NONCE_TAG = 1;
     private static final byte DELETED_TAG = 9;
     private static final byte[] COUNTERS_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] FIRST_AT_LEVEL_11_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] FIRST_ACK_TIMEOUT_GROUP_ID_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
     private static final byte HEADER_ROW = 0;
-    private static final byte CHUNK_ROW = 1;
+    private static final byte ACK_CHUNK_ROW = 1;
     private static final byte LEASES_ROW = 2;
     private static final byte FILTERS_ROW = 3;
     private static final int NO_QUEUE = -1;
@@ -69,7 +69,7 @@ final class ConsumerProgressStore {
      *
      * @param minValidNonce the lowest nonce (delivery number) of a valid receipt handle. Lower nonces belong to a deleted
      *     consumer group of the same name. 0 if there was none
-     * @param deletedUntilMillis the restore deadline if the consumer group is soft-deleted; otherwise 0
+     * @param restorableUntilMillis the restore deadline if the consumer group is soft-deleted; otherwise 0
      */
     record StoredGroup(
             String name,
@@ -77,14 +77,14 @@ final class ConsumerProgressStore {
             long createdMillis,
             long minValidNonce,
             ConsumerGroupSettings settings,
-            long deletedUntilMillis) {
+            long restorableUntilMillis) {
 
         /** Creates the row of a consumer group that is not deleted. */
         StoredGroup(String name, int groupId, long createdMillis, long handlesFrom, ConsumerGroupSettings settings) {
             this(name, groupId, createdMillis, handlesFrom, settings, 0);
         }
 
-        StoredGroup deletedUntil(long millis) {
+        StoredGroup asSoftDeletedUntil(long millis) {
             return new StoredGroup(name, groupId, createdMillis, minValidNonce, settings, millis);
         }
     }
@@ -110,18 +110,18 @@ final class ConsumerProgressStore {
     }
 
     /** Returns the ID of the first consumer group created with acknowledgement timeouts enabled; 0 if none. */
-    static int loadFirstAtLevel11(StateStore store) {
-        return store.get(Family.META, FIRST_AT_LEVEL_11_KEY)
+    static int loadFirstAckTimeoutGroupId(StateStore store) {
+        return store.get(Family.META, FIRST_ACK_TIMEOUT_GROUP_ID_KEY)
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(0);
     }
 
-    static void putFirstAtLevel11(StateStore.Batch batch, int groupId) {
+    static void putFirstAckTimeoutGroupId(StateStore.Batch batch, int groupId) {
         byte[] value = ByteBuffer.allocate(4).putInt(groupId).array();
-        batch.put(Family.META, FIRST_AT_LEVEL_11_KEY, value);
+        batch.put(Family.META, FIRST_ACK_TIMEOUT_GROUP_ID_KEY, value);
     }
 
-    static void deleteRow(StateStore.Batch batch, StoredGroup group) {
+    static void deleteGroupRow(StateStore.Batch batch, StoredGroup group) {
         batch.delete(Family.GROUPS, rowKey(group));
     }
 
@@ -130,7 +130,7 @@ final class ConsumerProgressStore {
     }
 
     private static byte[] rowKey(StoredGroup group) {
-        return group.deletedUntilMillis() == 0
+        return group.restorableUntilMillis() == 0
                 ? group.name().getBytes(StandardCharsets.UTF_8)
                 : ByteBuffer.allocate(5).put((byte) 0).putInt(group.groupId()).array();
     }
@@ -139,16 +139,16 @@ final class ConsumerProgressStore {
     record StoredQueue(int groupId, int topicId, int queueId) {}
 
     static void putGroup(StateStore.Batch batch, StoredGroup group) {
-        boolean deleted = group.deletedUntilMillis() != 0;
+        boolean deleted = group.restorableUntilMillis() != 0;
         byte[] name = group.name().getBytes(StandardCharsets.UTF_8);
         int count = (group.minValidNonce() == 0 ? 0 : 1)
                 + (deleted ? 1 : 0)
-                + group.settings().count();
+                + group.settings().attributeCount();
         byte[] settings = group.settings().encode();
         int attributesBytes =
                 1 + (group.minValidNonce() == 0 ? 0 : 11) + (deleted ? 11 + name.length : 0) + settings.length;
         ByteBuffer value = ByteBuffer.allocate(13 + (count == 0 ? 0 : attributesBytes))
-                .put(count == 0 ? VERSION : VERSION_ATTRIBUTES)
+                .put(count == 0 ? VERSION : VERSION_WITH_ATTRIBUTES)
                 .putInt(group.groupId())
                 .putLong(group.createdMillis());
         if (count > 0) {
@@ -160,7 +160,7 @@ final class ConsumerProgressStore {
         if (deleted) {
             value.put(DELETED_TAG)
                     .putShort((short) (8 + name.length))
-                    .putLong(group.deletedUntilMillis())
+                    .putLong(group.restorableUntilMillis())
                     .put(name);
         }
         value.put(settings);
@@ -177,7 +177,7 @@ final class ConsumerProgressStore {
             int groupId = fields.getInt();
             long createdMillis = fields.getLong();
             String name = new String(key, StandardCharsets.UTF_8);
-            if (version == VERSION_ATTRIBUTES) {
+            if (version == VERSION_WITH_ATTRIBUTES) {
                 groups.add(withAttributes(name, groupId, createdMillis, fields));
             } else {
                 requireVersion(version);
@@ -228,7 +228,7 @@ final class ConsumerProgressStore {
             QueueProgress progress = loaded.computeIfAbsent(queue, absent -> new QueueProgress());
             if (part == HEADER_ROW) {
                 restoreQueueHeader(progress, ByteBuffer.wrap(value));
-            } else if (part == CHUNK_ROW) {
+            } else if (part == ACK_CHUNK_ROW) {
                 long[] words = new long[value.length / Long.BYTES];
                 ByteBuffer.wrap(value).asLongBuffer().get(words);
                 progress.acked().restoreChunk(fields.getLong(), words);
@@ -248,9 +248,9 @@ final class ConsumerProgressStore {
     static void putQueueHeader(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
         boolean wasReset = progress.minValidNonce() > 0;
         ByteBuffer value = ByteBuffer.allocate(wasReset ? 26 : 18)
-                .put(wasReset ? VERSION_OFFSET_RESET : VERSION)
+                .put(wasReset ? VERSION_WITH_OFFSET_RESET : VERSION)
                 .put((byte) (progress.opened() ? 1 : 0))
-                .putLong(progress.base())
+                .putLong(progress.baseOffset())
                 .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
         if (wasReset) {
             value.putLong(progress.minValidNonce());
@@ -258,18 +258,18 @@ final class ConsumerProgressStore {
         batch.put(Family.PROGRESS, key(queue, HEADER_ROW).array(), value.array());
     }
 
-    static void putChunk(StateStore.Batch batch, StoredQueue queue, long number, long[] words) {
+    static void putAckChunk(StateStore.Batch batch, StoredQueue queue, long number, long[] words) {
         ByteBuffer value = ByteBuffer.allocate(words.length * Long.BYTES);
         value.asLongBuffer().put(words);
-        batch.put(Family.PROGRESS, key(queue, CHUNK_ROW, number), value.array());
+        batch.put(Family.PROGRESS, key(queue, ACK_CHUNK_ROW, number), value.array());
     }
 
-    static void deleteChunk(StateStore.Batch batch, StoredQueue queue, long number) {
-        batch.delete(Family.PROGRESS, key(queue, CHUNK_ROW, number));
+    static void deleteAckChunk(StateStore.Batch batch, StoredQueue queue, long number) {
+        batch.delete(Family.PROGRESS, key(queue, ACK_CHUNK_ROW, number));
     }
 
-    static void deleteChunksBelow(StateStore.Batch batch, StoredQueue queue, long number) {
-        batch.deleteRange(Family.PROGRESS, key(queue, CHUNK_ROW, 0), key(queue, CHUNK_ROW, number));
+    static void deleteAckChunksBelow(StateStore.Batch batch, StoredQueue queue, long number) {
+        batch.deleteRange(Family.PROGRESS, key(queue, ACK_CHUNK_ROW, 0), key(queue, ACK_CHUNK_ROW, number));
     }
 
     static void putLeases(StateStore.Batch batch, StoredQueue queue, long block, NavigableMap<Long, Lease> leases) {
@@ -298,7 +298,7 @@ final class ConsumerProgressStore {
 
     private static void restoreQueueHeader(QueueProgress progress, ByteBuffer value) {
         byte version = value.get();
-        if (version != VERSION_OFFSET_RESET) {
+        if (version != VERSION_WITH_OFFSET_RESET) {
             requireVersion(version);
         }
         boolean opened = value.get() != 0;
@@ -308,7 +308,7 @@ final class ConsumerProgressStore {
                 base,
                 opened,
                 pull == NO_PULL_OFFSET ? OptionalLong.empty() : OptionalLong.of(pull),
-                version == VERSION_OFFSET_RESET ? value.getLong() : 0);
+                version == VERSION_WITH_OFFSET_RESET ? value.getLong() : 0);
     }
 
     /**
@@ -335,7 +335,7 @@ final class ConsumerProgressStore {
             if (failures) {
                 leases.values().forEach(lease -> texts.putIfAbsent(lease.failure(), texts.size()));
             }
-            out.write(failures ? VERSION_FAILURES : VERSION);
+            out.write(failures ? VERSION_WITH_FAILURES : VERSION);
             out.writeUInt32NoTag(texts.size());
             for (String text : texts.keySet()) {
                 out.writeStringNoTag(text);
@@ -387,7 +387,7 @@ final class ConsumerProgressStore {
         CodedInputStream in = CodedInputStream.newInstance(value);
         try {
             byte version = in.readRawByte();
-            if (version != VERSION_FAILURES) {
+            if (version != VERSION_WITH_FAILURES) {
                 requireVersion(version);
             }
             int textCount = in.readUInt32();
@@ -405,7 +405,7 @@ final class ConsumerProgressStore {
                         texts.get(in.readUInt32()),
                         in.readFixed64(),
                         Lease.Kind.ofCode(in.readUInt32()),
-                        version == VERSION_FAILURES ? texts.get(in.readUInt32()) : "");
+                        version == VERSION_WITH_FAILURES ? texts.get(in.readUInt32()) : "");
                 for (long offset = first; offset < first + count; offset++) {
                     progress.restoreLease(offset, lease);
                 }

@@ -15,9 +15,9 @@ import java.nio.ByteBuffer;
  * name                          rest  UTF-8
  * </pre>
  *
- * @param untilMillis the deadline for restoring the group; 0 deletes it permanently
+ * @param restorableUntilMillis the deadline for restoring the group; 0 deletes it permanently
  */
-public record DeleteConsumerGroup(long timestampMillis, String name, long minValidNonce, long untilMillis)
+public record DeleteConsumerGroup(long timestampMillis, String name, long minValidNonce, long restorableUntilMillis)
         implements Command {
 
     private static final byte VERSION = 1;
@@ -31,11 +31,12 @@ public record DeleteConsumerGroup(long timestampMillis, String name, long minVal
     @Override
     public ByteBuffer encode() {
         byte[] bytes = name.getBytes(UTF_8);
-        ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (untilMillis == 0 ? 8 : 16) + bytes.length);
-        Command.putHeader(payload, Kind.DELETE_GROUP, untilMillis == 0 ? VERSION : VERSION_SOFT, timestampMillis);
+        ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (restorableUntilMillis == 0 ? 8 : 16) + bytes.length);
+        Command.putHeader(
+                payload, Kind.DELETE_GROUP, restorableUntilMillis == 0 ? VERSION : VERSION_SOFT, timestampMillis);
         payload.putLong(minValidNonce);
-        if (untilMillis != 0) {
-            payload.putLong(untilMillis);
+        if (restorableUntilMillis != 0) {
+            payload.putLong(restorableUntilMillis);
         }
         return payload.put(bytes).flip();
     }

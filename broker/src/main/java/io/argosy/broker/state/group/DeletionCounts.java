@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class DeletionCounts {
 
-    private static final byte[] PREFIX = "deleted-unread".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_PREFIX = "deleted-unread".getBytes(StandardCharsets.US_ASCII);
     private static final int NO_GROUP = 0;
 
     /** The progress in a queue of which nothing was read. It is never modified. */
@@ -67,7 +67,7 @@ public final class DeletionCounts {
 
     /** Returns the number of a topic's queues; 0 if it does not exist. Needs no lock. */
     int queueCount(int topicId) {
-        return topics.topicOrDeleted(topicId).map(TopicView::queueCount).orElse(0);
+        return topics.topicIncludingDeleted(topicId).map(TopicView::queueCount).orElse(0);
     }
 
     /** Returns a consumer group's count in a queue whose messages below {@code minOffset} are deleted. */
@@ -78,7 +78,7 @@ public final class DeletionCounts {
 
     /** Returns a topic's own count, given the minimum offsets of its queues. */
     long ofTopic(int topicId, List<Long> minOffsets) {
-        int growing = hasReader(topicId) ? 0 : minOffsets.size();
+        int growing = hasConsumerGroup(topicId) ? 0 : minOffsets.size();
         return queues(NO_GROUP, topicId)
                 .mapToLong(queue ->
                         of(queue, NOTHING_READ, queue.queueId() < growing ? minOffsets.get(queue.queueId()) : 0))
@@ -86,14 +86,14 @@ public final class DeletionCounts {
     }
 
     /** Returns the sorted names of the consumer groups that have progress in the topic and are not deleted. */
-    Set<String> readers(int topicId) {
+    Set<String> consumerGroupsOf(int topicId) {
         return groupsByTopicId.getOrDefault(topicId, Set.of());
     }
 
     /** Returns whether the topic's deletions are counted for a consumer group instead of the topic. */
-    private boolean hasReader(int topicId) {
-        Set<String> groups = readers(topicId);
-        return topics.topicOrDeleted(topicId)
+    private boolean hasConsumerGroup(int topicId) {
+        Set<String> groups = consumerGroupsOf(topicId);
+        return topics.topicIncludingDeleted(topicId)
                 .flatMap(TopicView::redriveGroup)
                 .map(groups::contains)
                 .orElse(!groups.isEmpty());
@@ -101,13 +101,13 @@ public final class DeletionCounts {
 
     // The following methods are called only on the applier thread.
 
-    /** Loads the counts. Afterwards, call {@link #loadReader} for each consumer group and topic. */
+    /** Loads the counts. Afterwards, call {@link #loadConsumerGroup} for each consumer group and topic. */
     void load(StateStore store) {
         counts.clear();
         groupsByTopicId.clear();
         writes.clear();
         store.scan(Family.META, key(0, 0, 0), key(Integer.MAX_VALUE, 0, 0), (key, value) -> {
-            ByteBuffer ids = ByteBuffer.wrap(key).position(PREFIX.length);
+            ByteBuffer ids = ByteBuffer.wrap(key).position(KEY_PREFIX.length);
             ByteBuffer row = ByteBuffer.wrap(value);
             counts.computeIfAbsent(new GroupTopic(ids.getInt(), ids.getInt()), absent -> new HashMap<>())
                     .put(ids.getInt(), new Count(row.getLong(), row.getLong()));
@@ -115,15 +115,15 @@ public final class DeletionCounts {
         });
     }
 
-    void loadReader(String group, int topicId) {
+    void loadConsumerGroup(String group, int topicId) {
         groupsByTopicId.computeIfAbsent(topicId, absent -> new TreeSet<>()).add(group);
     }
 
     /** Discards the counts in memory. Afterwards, call {@link #startCounting} for each consumer group and topic. */
     void clearCounts() {
         counts.clear();
-        Stream.concat(topics.all().stream(), topics.deleted())
-                .filter(topic -> !hasReader(topic.topicId()))
+        Stream.concat(topics.all().stream(), topics.softDeletedTopics())
+                .filter(topic -> !hasConsumerGroup(topic.topicId()))
                 .forEach(topic -> startCounting(NO_GROUP, topic.topicId(), Set.of()));
     }
 
@@ -134,19 +134,19 @@ public final class DeletionCounts {
                 .forEach(queue -> put(queue, new Count(minOffset(queue), get(queue).messages)));
     }
 
-    void addReader(String group, int topicId) {
-        boolean hadReader = hasReader(topicId);
-        loadReader(group, topicId);
-        if (!hadReader && hasReader(topicId)) {
+    void addConsumerGroup(String group, int topicId) {
+        boolean hadReader = hasConsumerGroup(topicId);
+        loadConsumerGroup(group, topicId);
+        if (!hadReader && hasConsumerGroup(topicId)) {
             queues(NO_GROUP, topicId).forEach(queue -> update(queue, NOTHING_READ));
         }
     }
 
-    void removeReader(String group, int topicId) {
-        boolean hadReader = hasReader(topicId);
+    void removeConsumerGroup(String group, int topicId) {
+        boolean hadReader = hasConsumerGroup(topicId);
         groupsByTopicId.computeIfPresent(
                 topicId, (id, groups) -> groups.remove(group) && groups.isEmpty() ? null : groups);
-        if (hadReader && !hasReader(topicId)) {
+        if (hadReader && !hasConsumerGroup(topicId)) {
             startCounting(NO_GROUP, topicId, Set.of());
         }
     }
@@ -164,10 +164,10 @@ public final class DeletionCounts {
      * Counts the deleted messages that the change could pass. Deliveries and their acknowledgements pass none, so the
      * most frequent changes never read the queue index.
      */
-    void beforeChange(StoredQueue queue, QueueProgress progress, ProgressChange change) {
+    void beforeProgressChange(StoredQueue queue, QueueProgress progress, ProgressChange change) {
         boolean delivered = change instanceof ProgressChange.Leased
                 || (change instanceof ProgressChange.Acked acked
-                        && progress.leases(acked.first(), acked.first() + acked.count())
+                        && progress.leases(acked.firstOffset(), acked.firstOffset() + acked.count())
                                         .size()
                                 == acked.count());
         if (!delivered) {
@@ -227,8 +227,8 @@ public final class DeletionCounts {
     }
 
     private static byte[] key(int groupId, int topicId, int queueId) {
-        return ByteBuffer.allocate(PREFIX.length + 12)
-                .put(PREFIX)
+        return ByteBuffer.allocate(KEY_PREFIX.length + 12)
+                .put(KEY_PREFIX)
                 .putInt(groupId)
                 .putInt(topicId)
                 .putInt(queueId)

@@ -55,7 +55,7 @@ public record Lease(
         return kind != Kind.TIMED;
     }
 
-    public Lease visibleAt(long millis) {
+    public Lease withVisibleAt(long millis) {
         return new Lease(attempt, millis, nonce, clientId, attemptKey, kind, failure);
     }
 
@@ -104,7 +104,7 @@ public record Lease(
      * @param redeliver whether the message is redelivered when the stale lease ends; otherwise it is skipped
      */
     public Lease asStale(boolean redeliver) {
-        return new Lease(redeliver ? 1 : 0, visibleAtMillis, -handleNonce(), clientId, attemptKey, kind, "");
+        return new Lease(redeliver ? 1 : 0, visibleAtMillis, -receiptHandleNonce(), clientId, attemptKey, kind, "");
     }
 
     public boolean isStale() {
@@ -122,7 +122,7 @@ public record Lease(
      * Returns the nonce (the number that identifies a delivery) in the consumer's receipt handle. An offset reset
      * invalidates a lease by negating its stored nonce, but this method still returns the original value.
      */
-    public long handleNonce() {
+    public long receiptHandleNonce() {
         return Math.abs(nonce);
     }
 

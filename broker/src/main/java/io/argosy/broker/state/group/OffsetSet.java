@@ -9,20 +9,20 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A set of queue offsets, stored as a bitmap in chunks of {@link #CHUNK_OFFSETS} bits. All full chunks share one array
+ * A set of queue offsets, stored as a bitmap in chunks of {@link #OFFSETS_PER_CHUNK} bits. All full chunks share one array
  * and empty chunks are not allocated, so long ranges of present or absent offsets take almost no memory. Not
  * thread-safe.
  */
 public final class OffsetSet {
 
-    public static final int CHUNK_OFFSETS = 4096;
-    private static final int CHUNK_WORDS = CHUNK_OFFSETS / Long.SIZE;
+    public static final int OFFSETS_PER_CHUNK = 4096;
+    private static final int WORDS_PER_CHUNK = OFFSETS_PER_CHUNK / Long.SIZE;
 
     /**
      * An all-ones array that is shared by every bitmap chunk whose offsets are all in the set. It must never be
      * modified.
      */
-    private static final long[] FULL_CHUNK = new long[CHUNK_WORDS];
+    private static final long[] FULL_CHUNK = new long[WORDS_PER_CHUNK];
 
     static {
         Arrays.fill(FULL_CHUNK, -1);
@@ -31,18 +31,18 @@ public final class OffsetSet {
     /** The estimated heap size of the map entry for one bitmap chunk, excluding the chunk's array. */
     private static final int ENTRY_BYTES = 64;
 
-    private static final int ARRAY_BYTES = 16 + CHUNK_OFFSETS / Byte.SIZE;
+    private static final int ARRAY_BYTES = 16 + OFFSETS_PER_CHUNK / Byte.SIZE;
 
     private final NavigableMap<Long, long[]> chunks = new TreeMap<>();
     private long size;
-    private long bytes;
+    private long memoryBytes;
 
     public OffsetSet() {}
 
     OffsetSet(OffsetSet source) {
         source.chunks.forEach((number, words) -> chunks.put(number, words == FULL_CHUNK ? words : words.clone()));
         size = source.size;
-        bytes = source.bytes;
+        memoryBytes = source.memoryBytes;
     }
 
     public long size() {
@@ -50,12 +50,12 @@ public final class OffsetSet {
     }
 
     /** Returns the estimated heap size of the set. */
-    public long bytes() {
-        return bytes;
+    public long memoryBytes() {
+        return memoryBytes;
     }
 
     public boolean contains(long offset) {
-        long[] words = chunks.get(offset / CHUNK_OFFSETS);
+        long[] words = chunks.get(offset / OFFSETS_PER_CHUNK);
         return words != null && (words[wordOf(offset)] & 1L << offset) != 0;
     }
 
@@ -63,12 +63,12 @@ public final class OffsetSet {
     public void add(long first, long end) {
         long from = first;
         while (from < end) {
-            long number = from / CHUNK_OFFSETS;
-            long to = Math.min(end, (number + 1) * CHUNK_OFFSETS);
+            long number = from / OFFSETS_PER_CHUNK;
+            long to = Math.min(end, (number + 1) * OFFSETS_PER_CHUNK);
             long[] words = chunks.get(number);
             if (words == null) {
-                words = new long[CHUNK_WORDS];
-                put(number, words);
+                words = new long[WORDS_PER_CHUNK];
+                putChunk(number, words);
             }
             if (words != FULL_CHUNK) {
                 add(words, from, to);
@@ -86,34 +86,34 @@ public final class OffsetSet {
         }
     }
 
-    private void put(long number, long[] words) {
+    private void putChunk(long number, long[] words) {
         chunks.put(number, words);
-        bytes += ENTRY_BYTES + ARRAY_BYTES;
+        memoryBytes += ENTRY_BYTES + ARRAY_BYTES;
     }
 
     private void internIfFull(long number, long[] words) {
-        if (words[CHUNK_WORDS - 1] == -1 && Arrays.equals(words, FULL_CHUNK)) {
+        if (words[WORDS_PER_CHUNK - 1] == -1 && Arrays.equals(words, FULL_CHUNK)) {
             chunks.put(number, FULL_CHUNK);
-            bytes -= ARRAY_BYTES;
+            memoryBytes -= ARRAY_BYTES;
         }
     }
 
     public void removeBelow(long offset) {
-        long number = offset / CHUNK_OFFSETS;
+        long number = offset / OFFSETS_PER_CHUNK;
         while (!chunks.isEmpty() && chunks.firstKey() < number) {
             long[] words = chunks.pollFirstEntry().getValue();
-            size -= count(words, 0, CHUNK_OFFSETS);
-            bytes -= ENTRY_BYTES + (words == FULL_CHUNK ? 0 : ARRAY_BYTES);
+            size -= count(words, 0, OFFSETS_PER_CHUNK);
+            memoryBytes -= ENTRY_BYTES + (words == FULL_CHUNK ? 0 : ARRAY_BYTES);
         }
         long[] words = chunks.get(number);
-        long start = number * CHUNK_OFFSETS;
+        long start = number * OFFSETS_PER_CHUNK;
         if (words == null || offset == start) {
             return;
         }
         if (words == FULL_CHUNK) {
             words = FULL_CHUNK.clone();
             chunks.put(number, words);
-            bytes += ARRAY_BYTES;
+            memoryBytes += ARRAY_BYTES;
         }
         for (long from = start; from < offset; from += Long.SIZE) {
             long removed = words[wordOf(from)] & mask(from, offset);
@@ -122,7 +122,7 @@ public final class OffsetSet {
         }
         if (size == 0) {
             chunks.clear();
-            bytes = 0;
+            memoryBytes = 0;
         }
     }
 
@@ -130,12 +130,12 @@ public final class OffsetSet {
     public long nextMissing(long from) {
         long offset = from;
         while (true) {
-            long[] words = chunks.get(offset / CHUNK_OFFSETS);
+            long[] words = chunks.get(offset / OFFSETS_PER_CHUNK);
             if (words == null) {
                 return offset;
             }
             if (words == FULL_CHUNK) {
-                offset = (offset / CHUNK_OFFSETS + 1) * CHUNK_OFFSETS;
+                offset = (offset / OFFSETS_PER_CHUNK + 1) * OFFSETS_PER_CHUNK;
                 continue;
             }
             long missing = ~words[wordOf(offset)] & -1L << offset;
@@ -149,9 +149,9 @@ public final class OffsetSet {
     /** Returns the lowest offset at or above the given one that is in the set. */
     public OptionalLong next(long from) {
         for (Map.Entry<Long, long[]> chunk :
-                chunks.tailMap(from / CHUNK_OFFSETS).entrySet()) {
-            long start = chunk.getKey() * CHUNK_OFFSETS;
-            for (long at = Math.max(from, start); at < start + CHUNK_OFFSETS; at = (at & -Long.SIZE) + Long.SIZE) {
+                chunks.tailMap(from / OFFSETS_PER_CHUNK).entrySet()) {
+            long start = chunk.getKey() * OFFSETS_PER_CHUNK;
+            for (long at = Math.max(from, start); at < start + OFFSETS_PER_CHUNK; at = (at & -Long.SIZE) + Long.SIZE) {
                 long present = chunk.getValue()[wordOf(at)] & -1L << at;
                 if (present != 0) {
                     return OptionalLong.of((at & -Long.SIZE) + Long.numberOfTrailingZeros(present));
@@ -167,11 +167,12 @@ public final class OffsetSet {
             return 0;
         }
         long count = 0;
-        for (Map.Entry<Long, long[]> chunk : chunks.subMap(first / CHUNK_OFFSETS, true, (end - 1) / CHUNK_OFFSETS, true)
+        for (Map.Entry<Long, long[]> chunk : chunks.subMap(
+                        first / OFFSETS_PER_CHUNK, true, (end - 1) / OFFSETS_PER_CHUNK, true)
                 .entrySet()) {
-            long start = chunk.getKey() * CHUNK_OFFSETS;
+            long start = chunk.getKey() * OFFSETS_PER_CHUNK;
             count += count(
-                    chunk.getValue(), (int) Math.max(0, first - start), (int) Math.min(CHUNK_OFFSETS, end - start));
+                    chunk.getValue(), (int) Math.max(0, first - start), (int) Math.min(OFFSETS_PER_CHUNK, end - start));
         }
         return count;
     }
@@ -190,12 +191,12 @@ public final class OffsetSet {
     /** Returns a copy of a chunk's bitmap words; empty if no bit is set. */
     Optional<long[]> chunk(long number) {
         return Optional.ofNullable(chunks.get(number))
-                .filter(words -> words == FULL_CHUNK || count(words, 0, CHUNK_OFFSETS) > 0)
+                .filter(words -> words == FULL_CHUNK || count(words, 0, OFFSETS_PER_CHUNK) > 0)
                 .map(long[]::clone);
     }
 
     /**
-     * Returns the numbers of the allocated bitmap chunks. An offset belongs to chunk {@code offset / CHUNK_OFFSETS}.
+     * Returns the numbers of the allocated bitmap chunks. An offset belongs to chunk {@code offset / OFFSETS_PER_CHUNK}.
      */
     Set<Long> chunkNumbers() {
         return Set.copyOf(chunks.keySet());
@@ -203,16 +204,16 @@ public final class OffsetSet {
 
     /** Restores one persisted chunk of the bitmap, in the form that {@link #chunk} returned. */
     void restoreChunk(long number, long[] words) {
-        if (words.length != CHUNK_WORDS) {
+        if (words.length != WORDS_PER_CHUNK) {
             throw new IllegalArgumentException("chunk of " + words.length + " words");
         }
-        put(number, words.clone());
-        size += count(words, 0, CHUNK_OFFSETS);
+        putChunk(number, words.clone());
+        size += count(words, 0, OFFSETS_PER_CHUNK);
         internIfFull(number, words);
     }
 
     private static int wordOf(long offset) {
-        return (int) (offset % CHUNK_OFFSETS) / Long.SIZE;
+        return (int) (offset % OFFSETS_PER_CHUNK) / Long.SIZE;
     }
 
     /** Returns the bit mask of the offsets in [first, end) within the word that contains {@code first}. */

@@ -15,23 +15,25 @@ public sealed interface ProgressChange {
      * offset ranges are adjacent. Otherwise returns empty.
      */
     default Optional<ProgressChange> merge(ProgressChange next) {
-        if (this instanceof Acked acked && next instanceof Acked more && acked.first + acked.count == more.first) {
-            return Optional.of(new Acked(acked.first, acked.count + more.count));
+        if (this instanceof Acked acked
+                && next instanceof Acked more
+                && acked.firstOffset + acked.count == more.firstOffset) {
+            return Optional.of(new Acked(acked.firstOffset, acked.count + more.count));
         }
         if (this instanceof Leased leased
                 && next instanceof Leased more
-                && leased.first + leased.count == more.first
+                && leased.firstOffset + leased.count == more.firstOffset
                 && leased.lease.equals(more.lease)) {
-            return Optional.of(new Leased(leased.first, leased.count + more.count, leased.lease));
+            return Optional.of(new Leased(leased.firstOffset, leased.count + more.count, leased.lease));
         }
         return Optional.empty();
     }
 
     /** Sets the consumer group's starting offset in the queue. Ignored if it is already set. */
-    record Opened(long base) implements ProgressChange {
+    record Opened(long baseOffset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.open(base);
+            progress.open(baseOffset);
         }
     }
 
@@ -39,18 +41,18 @@ public sealed interface ProgressChange {
      * Sets the lease of {@code count} consecutive messages. This records a delivery, a changed visibility timeout, a
      * message that its consumer gave back, or a delivery that never reached its consumer.
      */
-    record Leased(long first, int count, Lease lease) implements ProgressChange {
+    record Leased(long firstOffset, int count, Lease lease) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.lease(first, first + count, lease);
+            progress.lease(firstOffset, firstOffset + count, lease);
         }
     }
 
     /** Acknowledges {@code count} consecutive offsets. */
-    record Acked(long first, int count) implements ProgressChange {
+    record Acked(long firstOffset, int count) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.ack(first, first + count);
+            progress.ack(firstOffset, firstOffset + count);
         }
     }
 
@@ -58,7 +60,7 @@ public sealed interface ProgressChange {
     record Advanced(long offset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.advance(offset);
+            progress.advanceBaseOffset(offset);
         }
     }
 
@@ -68,10 +70,10 @@ public sealed interface ProgressChange {
      * @param minValidNonce the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
      *     handles of earlier deliveries become invalid
      */
-    record OffsetReset(long base, long minValidNonce) implements ProgressChange {
+    record OffsetReset(long baseOffset, long minValidNonce) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.seek(base, minValidNonce);
+            progress.seek(baseOffset, minValidNonce);
         }
     }
 
@@ -87,7 +89,7 @@ public sealed interface ProgressChange {
     record PullCommitted(long offset) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.commitPull(offset);
+            progress.commitPullOffset(offset);
         }
     }
 }

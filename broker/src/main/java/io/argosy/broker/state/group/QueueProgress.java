@@ -57,7 +57,7 @@ public final class QueueProgress {
         return opened;
     }
 
-    public long base() {
+    public long baseOffset() {
         return acked.baseOffset();
     }
 
@@ -66,8 +66,8 @@ public final class QueueProgress {
     }
 
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
-    public long ackedBytes() {
-        return acked.bytes();
+    public long ackedOffsetsMemoryBytes() {
+        return acked.memoryBytes();
     }
 
     AckedOffsets acked() {
@@ -119,15 +119,15 @@ public final class QueueProgress {
      * acknowledgements are then only left over from an offset reset or from former push consumers.
      */
     public boolean usesCommittedOffset() {
-        return !opened || (leases.isEmpty() && pullOffset > base());
+        return !opened || (leases.isEmpty() && pullOffset > baseOffset());
     }
 
     /** Returns the offset below which every message is acknowledged, skipped, or committed by a pull consumer. */
     long firstUnread() {
         if (usesCommittedOffset()) {
-            return Math.max(base(), pullOffset);
+            return Math.max(baseOffset(), pullOffset);
         }
-        long first = base();
+        long first = baseOffset();
         while (lease(first).filter(Lease::isSkipped).isPresent()) {
             first = nextUnacked(first + 1);
         }
@@ -170,7 +170,7 @@ public final class QueueProgress {
     void open(long base) {
         if (!opened) {
             opened = true;
-            advance(base);
+            advanceBaseOffset(base);
         }
     }
 
@@ -191,10 +191,10 @@ public final class QueueProgress {
         advanceNextOffset(first);
     }
 
-    void advance(long offset) {
+    void advanceBaseOffset(long offset) {
         if (offset > acked.baseOffset()) {
             leases.headMap(offset, false).clear();
-            acked.advance(offset);
+            acked.advanceBaseOffset(offset);
             nextOffset = nextUndelivered(acked.baseOffset());
         }
     }
@@ -210,11 +210,11 @@ public final class QueueProgress {
 
     void skip(long offset) {
         opened = opened || pullOffset == NO_OFFSET;
-        advance(offset);
+        advanceBaseOffset(offset);
         pullOffset = pullOffset == NO_OFFSET ? NO_OFFSET : Math.max(pullOffset, offset);
     }
 
-    void commitPull(long offset) {
+    void commitPullOffset(long offset) {
         pullOffset = offset;
     }
 
@@ -260,8 +260,8 @@ public final class QueueProgress {
     }
 
     private String describe() {
-        StringBuilder text = new StringBuilder("opened=" + opened + " handles=" + minValidNonce + " base=" + base()
-                + " next=" + nextOffset + " pull=" + pullOffset + " acked=");
+        StringBuilder text = new StringBuilder("opened=" + opened + " handles=" + minValidNonce + " base="
+                + baseOffset() + " next=" + nextOffset + " pull=" + pullOffset + " acked=");
         OptionalLong first = acked.nextAcked(0);
         while (first.isPresent()) {
             long end = acked.nextUnacked(first.getAsLong());

@@ -15,10 +15,10 @@ import java.util.stream.Collectors;
  * @param inFlight the number of messages delivered and not acknowledged
  * @param completedCount the number of messages acknowledged, skipped or deleted unread; {@code done + lag} is the total ever
  *     written
- * @param deletedUnread the number of messages deleted before the group read them; see {@link QueueView}
+ * @param deletedUnreadCount the number of messages deleted before the group read them; see {@link QueueView}
  */
 public record TopicProgress(
-        int topicId, long lag, OptionalLong oldestMillis, long inFlight, long completedCount, long deletedUnread) {
+        int topicId, long lag, OptionalLong oldestMillis, long inFlight, long completedCount, long deletedUnreadCount) {
 
     /** Looks up the time at which a message was stored. */
     @FunctionalInterface
@@ -48,10 +48,10 @@ public record TopicProgress(
         for (QueueView queue : queues) {
             lag += queue.lag();
             inFlight += queue.inFlight();
-            done += queue.end() - queue.lag();
-            deletedUnread += queue.deletedUnread();
+            done += queue.endOffset() - queue.lag();
+            deletedUnread += queue.deletedUnreadCount();
             if (queue.lag() > 0) {
-                oldestMillis = earlier(oldestMillis, times.millisAt(topicId, queue.queueId(), queue.base()));
+                oldestMillis = earlier(oldestMillis, times.millisAt(topicId, queue.queueId(), queue.baseOffset()));
             }
         }
         return new TopicProgress(topicId, lag, oldestMillis, inFlight, done, deletedUnread);

@@ -148,12 +148,12 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
         private void write(ProgressChange change) throws IOException {
             if (change instanceof ProgressChange.Acked acked) {
                 out.write((byte) OP_ACK);
-                out.writeUInt64NoTag(acked.first());
+                out.writeUInt64NoTag(acked.firstOffset());
                 out.writeUInt32NoTag(acked.count());
             } else if (change instanceof ProgressChange.Leased leased) {
                 Lease lease = leased.lease();
                 out.write((byte) (lease.failure().isEmpty() ? OP_LEASE : OP_NACK));
-                out.writeUInt64NoTag(leased.first());
+                out.writeUInt64NoTag(leased.firstOffset());
                 out.writeUInt32NoTag(leased.count());
                 out.writeUInt32NoTag(lease.attempt());
                 out.writeUInt64NoTag(lease.visibleAtMillis());
@@ -166,7 +166,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 }
             } else if (change instanceof ProgressChange.Opened opened) {
                 out.write((byte) OP_OPEN);
-                out.writeUInt64NoTag(opened.base());
+                out.writeUInt64NoTag(opened.baseOffset());
             } else if (change instanceof ProgressChange.Advanced advanced) {
                 out.write((byte) OP_ADVANCE);
                 out.writeUInt64NoTag(advanced.offset());
@@ -175,7 +175,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
                 out.writeUInt64NoTag(committed.offset());
             } else if (change instanceof ProgressChange.OffsetReset reset) {
                 out.write((byte) OP_RESET);
-                out.writeUInt64NoTag(reset.base());
+                out.writeUInt64NoTag(reset.baseOffset());
                 out.writeFixed64NoTag(reset.minValidNonce());
             } else if (change instanceof ProgressChange.Skipped skipped) {
                 out.write((byte) OP_SKIP);
@@ -231,7 +231,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             return switch (type) {
                 case OP_OPEN -> new ProgressChange.Opened(in.readUInt64());
                 case OP_LEASE, OP_NACK ->
-                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(texts, type == OP_NACK));
+                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), readLease(texts, type == OP_NACK));
                 case OP_ACK -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
                 case OP_ADVANCE -> new ProgressChange.Advanced(in.readUInt64());
                 case OP_PULL_COMMIT -> new ProgressChange.PullCommitted(in.readUInt64());
@@ -241,7 +241,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             };
         }
 
-        private Lease lease(List<String> texts, boolean rejected) throws IOException {
+        private Lease readLease(List<String> texts, boolean rejected) throws IOException {
             return new Lease(
                     in.readUInt32(),
                     in.readUInt64(),

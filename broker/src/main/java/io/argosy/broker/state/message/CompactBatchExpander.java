@@ -18,19 +18,19 @@ import java.util.Arrays;
 public final class CompactBatchExpander {
 
     // Protobuf field numbers in RocketMQ's Message and Resource types.
-    private static final int TOPIC = 1;
-    private static final int SYSTEM_PROPERTIES = 3;
-    private static final int BODY = 4;
-    private static final int RESOURCE_NAME = 2;
+    private static final int TOPIC_FIELD = 1;
+    private static final int SYSTEM_PROPERTIES_FIELD = 3;
+    private static final int BODY_FIELD = 4;
+    private static final int RESOURCE_NAME_FIELD = 2;
 
     // Protobuf field numbers in RocketMQ's SystemProperties type.
-    private static final int MESSAGE_ID = 3;
-    private static final int BODY_ENCODING = 5;
-    private static final int MESSAGE_TYPE = 6;
-    private static final int BORN_TIMESTAMP = 7;
-    private static final int BORN_HOST = 8;
-    private static final int DELIVERY_TIMESTAMP = 11;
-    private static final int QUEUE_ID = 13;
+    private static final int MESSAGE_ID_FIELD = 3;
+    private static final int BODY_ENCODING_FIELD = 5;
+    private static final int MESSAGE_TYPE_FIELD = 6;
+    private static final int BORN_TIMESTAMP_FIELD = 7;
+    private static final int BORN_HOST_FIELD = 8;
+    private static final int DELIVERY_TIMESTAMP_FIELD = 11;
+    private static final int QUEUE_ID_FIELD = 13;
     private static final int ENCODING_IDENTITY = 1;
 
     /**
@@ -67,7 +67,7 @@ public final class CompactBatchExpander {
         this.bytes = batch.bytes();
         this.bodies = bodies;
         this.cursor = batch.cursor();
-        this.delayed = batch.isPending() && batch.dueMillis(0) != CompactBatch.HALF_MESSAGE;
+        this.delayed = batch.hasDelayedOrHalfMessages() && batch.dueMillis(0) != CompactBatch.HALF_MESSAGE_DUE_TIME;
         this.topic = topic.getBytes(StandardCharsets.UTF_8);
         try {
             this.sharedProperties = sharedProperties();
@@ -99,16 +99,16 @@ public final class CompactBatchExpander {
         byte[] host = batch.bornHost().getBytes(StandardCharsets.UTF_8);
         byte[] written = new byte[64 + host.length];
         CodedOutputStream out = CodedOutputStream.newInstance(written);
-        out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
-        out.writeEnum(MESSAGE_TYPE, type());
-        ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP, batch.bornMillis());
-        out.writeByteArray(BORN_HOST, host);
-        out.writeInt32(QUEUE_ID, batch.queueId());
+        out.writeEnum(BODY_ENCODING_FIELD, ENCODING_IDENTITY);
+        out.writeEnum(MESSAGE_TYPE_FIELD, messageType());
+        ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP_FIELD, batch.bornMillis());
+        out.writeByteArray(BORN_HOST_FIELD, host);
+        out.writeInt32(QUEUE_ID_FIELD, batch.queueId());
         return Arrays.copyOf(written, out.getTotalBytesWritten());
     }
 
-    private int type() {
-        if (batch.isPending()) {
+    private int messageType() {
+        if (batch.hasDelayedOrHalfMessages()) {
             return delayed ? ProtoMessageValidator.TYPE_DELAY : ProtoMessageValidator.TYPE_TRANSACTION;
         }
         return batch.hasMessageGroups() ? ProtoMessageValidator.TYPE_FIFO : ProtoMessageValidator.TYPE_NORMAL;
@@ -129,36 +129,36 @@ public final class CompactBatchExpander {
      */
     public ByteBuffer message(CompactBatchCursor cursor) {
         int ordinal = cursor.ordinal();
-        int topicBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
-        int systemBytes = cursor.systemLength()
-                + CodedOutputStream.computeTagSize(MESSAGE_ID)
+        int topicBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME_FIELD, topic);
+        int systemBytes = cursor.systemPropertiesLength()
+                + CodedOutputStream.computeTagSize(MESSAGE_ID_FIELD)
                 + 1
                 + MessageIdFormatter.LENGTH
                 + sharedProperties.length
                 + (delayed
                         ? ProtoFieldWriter.size(
-                                DELIVERY_TIMESTAMP, ProtoFieldWriter.timeBytes(batch.dueMillis(ordinal)))
+                                DELIVERY_TIMESTAMP_FIELD, ProtoFieldWriter.timeBytes(batch.dueMillis(ordinal)))
                         : 0);
-        int size = ProtoFieldWriter.size(TOPIC, topicBytes)
+        int size = ProtoFieldWriter.size(TOPIC_FIELD, topicBytes)
                 + cursor.propertiesLength()
-                + ProtoFieldWriter.size(SYSTEM_PROPERTIES, systemBytes)
-                + ProtoFieldWriter.size(BODY, cursor.bodyLength());
+                + ProtoFieldWriter.size(SYSTEM_PROPERTIES_FIELD, systemBytes)
+                + ProtoFieldWriter.size(BODY_FIELD, cursor.bodyLength());
         byte[] message = new byte[size];
         CodedOutputStream out = CodedOutputStream.newInstance(message);
         try {
-            ProtoFieldWriter.writeHeader(out, TOPIC, topicBytes);
-            out.writeByteArray(RESOURCE_NAME, topic);
+            ProtoFieldWriter.writeHeader(out, TOPIC_FIELD, topicBytes);
+            out.writeByteArray(RESOURCE_NAME_FIELD, topic);
             ProtoFieldWriter.copy(bytes, cursor.propertiesPosition(), cursor.propertiesLength(), out);
-            ProtoFieldWriter.writeHeader(out, SYSTEM_PROPERTIES, systemBytes);
-            ProtoFieldWriter.copy(bytes, cursor.systemPosition(), cursor.systemLength(), out);
+            ProtoFieldWriter.writeHeader(out, SYSTEM_PROPERTIES_FIELD, systemBytes);
+            ProtoFieldWriter.copy(bytes, cursor.systemPropertiesPosition(), cursor.systemPropertiesLength(), out);
             byte[] id = new byte[MessageIdFormatter.LENGTH];
             batch.writeMessageId(ordinal, id, 0);
-            out.writeByteArray(MESSAGE_ID, id);
+            out.writeByteArray(MESSAGE_ID_FIELD, id);
             out.writeRawBytes(sharedProperties);
             if (delayed) {
-                ProtoFieldWriter.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
+                ProtoFieldWriter.writeTime(out, DELIVERY_TIMESTAMP_FIELD, batch.dueMillis(ordinal));
             }
-            ProtoFieldWriter.writeHeader(out, BODY, cursor.bodyLength());
+            ProtoFieldWriter.writeHeader(out, BODY_FIELD, cursor.bodyLength());
             ProtoFieldWriter.copy(bodies, cursor.bodyPosition(), cursor.bodyLength(), out);
             out.checkNoSpaceLeft();
         } catch (IOException e) {

@@ -29,22 +29,22 @@ public final class DeliveredMessageEncoder {
      * The protobuf field number of the delivered message, which is the same in ReceiveMessageResponse and
      * PullMessageResponse.
      */
-    private static final int RESPONSE_MESSAGE = 2;
+    private static final int RESPONSE_MESSAGE_FIELD = 2;
 
-    private static final int TOPIC = 1;
-    private static final int RESOURCE_NAME = 2;
-    private static final int SYSTEM_PROPERTIES = 3;
-    private static final int BODY_DIGEST = 4;
-    private static final int BODY_ENCODING = 5;
-    private static final int MESSAGE_TYPE = 6;
-    private static final int BORN_TIMESTAMP = 7;
-    private static final int STORE_TIMESTAMP = 9;
-    private static final int STORE_HOST = 10;
-    private static final int RECEIPT_HANDLE = 12;
-    private static final int QUEUE_ID = 13;
-    private static final int QUEUE_OFFSET = 14;
-    private static final int INVISIBLE_DURATION = 15;
-    private static final int DELIVERY_ATTEMPT = 16;
+    private static final int TOPIC_FIELD = 1;
+    private static final int RESOURCE_NAME_FIELD = 2;
+    private static final int SYSTEM_PROPERTIES_FIELD = 3;
+    private static final int BODY_DIGEST_FIELD = 4;
+    private static final int BODY_ENCODING_FIELD = 5;
+    private static final int MESSAGE_TYPE_FIELD = 6;
+    private static final int BORN_TIMESTAMP_FIELD = 7;
+    private static final int STORE_TIMESTAMP_FIELD = 9;
+    private static final int STORE_HOST_FIELD = 10;
+    private static final int RECEIPT_HANDLE_FIELD = 12;
+    private static final int QUEUE_ID_FIELD = 13;
+    private static final int QUEUE_OFFSET_FIELD = 14;
+    private static final int INVISIBLE_DURATION_FIELD = 15;
+    private static final int DELIVERY_ATTEMPT_FIELD = 16;
 
     private static final int ENCODING_IDENTITY = 1;
     private static final int DIGEST_MD5 = 2;
@@ -75,15 +75,15 @@ public final class DeliveredMessageEncoder {
      *
      * @param stored one message, from position to limit, that {@link ProtoMessageValidator} validated when it was sent
      */
-    public ByteString message(ByteBuffer stored, DeliveryMetadata metadata) {
+    public ByteString encodeMessage(ByteBuffer stored, DeliveryMetadata metadata) {
         return encode(stored, metadata, false);
     }
 
     /**
-     * Encodes a message as {@link #message} does, and wraps it as field 2 of a ReceiveMessageResponse or
+     * Encodes a message as {@link #encodeMessage} does, and wraps it as field 2 of a ReceiveMessageResponse or
      * PullMessageResponse.
      */
-    public ByteString response(ByteBuffer stored, DeliveryMetadata metadata) {
+    public ByteString encodeResponse(ByteBuffer stored, DeliveryMetadata metadata) {
         return encode(stored, metadata, true);
     }
 
@@ -93,13 +93,14 @@ public final class DeliveredMessageEncoder {
             throw new IllegalStateException("stored message is corrupt: " + scan.problem());
         }
         try {
-            return splice(stored, scan, metadata, wrapped);
+            return spliceInMetadata(stored, scan, metadata, wrapped);
         } catch (IOException e) {
             throw new UncheckedIOException(e); // unreachable: the arrays are large enough
         }
     }
 
-    private ByteString splice(ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata, boolean wrapped)
+    private ByteString spliceInMetadata(
+            ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata, boolean wrapped)
             throws IOException {
         byte[] addition = new byte
                 [FIXED_BYTES_MAX
@@ -109,31 +110,33 @@ public final class DeliveredMessageEncoder {
         write(added, stored, scan, metadata);
         int additionBytes = added.getTotalBytesWritten();
 
-        boolean hasSystem = scan.systemPosition() != ProtoMessageValidator.ABSENT;
+        boolean hasSystem = scan.systemPropertiesPosition() != ProtoMessageValidator.ABSENT;
         int headEnd = hasSystem ? scan.systemFieldPosition() : stored.limit();
-        int oldSystemBytes = hasSystem ? scan.systemEnd() - scan.systemPosition() : 0;
+        int oldSystemBytes = hasSystem ? scan.systemPropertiesEnd() - scan.systemPropertiesPosition() : 0;
         int systemBytes = oldSystemBytes + additionBytes;
         int headBytes = headEnd - stored.position();
-        int tailBytes = hasSystem ? stored.limit() - scan.systemEnd() : 0;
+        int tailBytes = hasSystem ? stored.limit() - scan.systemPropertiesEnd() : 0;
         byte[] topic = metadata.topic().isEmpty() || scan.topicEquals(metadata.topic())
                 ? NONE
                 : metadata.topic().getBytes(StandardCharsets.UTF_8);
-        int resourceBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME, topic);
-        int topicBytes = topic.length == 0 ? 0 : ProtoFieldWriter.size(TOPIC, resourceBytes);
-        int messageBytes = headBytes + ProtoFieldWriter.size(SYSTEM_PROPERTIES, systemBytes) + tailBytes + topicBytes;
-        byte[] result = new byte[wrapped ? ProtoFieldWriter.size(RESPONSE_MESSAGE, messageBytes) : messageBytes];
+        int resourceBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME_FIELD, topic);
+        int topicBytes = topic.length == 0 ? 0 : ProtoFieldWriter.size(TOPIC_FIELD, resourceBytes);
+        int messageBytes =
+                headBytes + ProtoFieldWriter.size(SYSTEM_PROPERTIES_FIELD, systemBytes) + tailBytes + topicBytes;
+        byte[] result = new byte[wrapped ? ProtoFieldWriter.size(RESPONSE_MESSAGE_FIELD, messageBytes) : messageBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(result);
         if (wrapped) {
-            ProtoFieldWriter.writeHeader(out, RESPONSE_MESSAGE, messageBytes);
+            ProtoFieldWriter.writeHeader(out, RESPONSE_MESSAGE_FIELD, messageBytes);
         }
         ProtoFieldWriter.copy(stored, stored.position(), headBytes, out);
-        ProtoFieldWriter.writeHeader(out, SYSTEM_PROPERTIES, systemBytes);
-        ProtoFieldWriter.copy(stored, hasSystem ? scan.systemPosition() : stored.limit(), oldSystemBytes, out);
+        ProtoFieldWriter.writeHeader(out, SYSTEM_PROPERTIES_FIELD, systemBytes);
+        ProtoFieldWriter.copy(
+                stored, hasSystem ? scan.systemPropertiesPosition() : stored.limit(), oldSystemBytes, out);
         out.write(addition, 0, additionBytes);
-        ProtoFieldWriter.copy(stored, hasSystem ? scan.systemEnd() : stored.limit(), tailBytes, out);
+        ProtoFieldWriter.copy(stored, hasSystem ? scan.systemPropertiesEnd() : stored.limit(), tailBytes, out);
         if (topicBytes > 0) {
-            ProtoFieldWriter.writeHeader(out, TOPIC, resourceBytes);
-            out.writeByteArray(RESOURCE_NAME, topic);
+            ProtoFieldWriter.writeHeader(out, TOPIC_FIELD, resourceBytes);
+            out.writeByteArray(RESOURCE_NAME_FIELD, topic);
         }
         out.checkNoSpaceLeft();
         // No other code has the array, so it is safe to wrap it.
@@ -142,30 +145,30 @@ public final class DeliveredMessageEncoder {
 
     private void write(CodedOutputStream out, ByteBuffer stored, ProtoMessageValidator scan, DeliveryMetadata metadata)
             throws IOException {
-        ProtoFieldWriter.writeHeader(out, BODY_DIGEST, 2 + 2 + 32);
+        ProtoFieldWriter.writeHeader(out, BODY_DIGEST_FIELD, 2 + 2 + 32);
         out.writeEnum(1, DIGEST_MD5);
         out.writeByteArray(2, md5Hex(stored, scan));
         if (scan.bodyEncoding() == 0) {
-            out.writeEnum(BODY_ENCODING, ENCODING_IDENTITY);
+            out.writeEnum(BODY_ENCODING_FIELD, ENCODING_IDENTITY);
         }
         if (scan.messageType() == ProtoMessageValidator.TYPE_UNSPECIFIED) {
-            out.writeEnum(MESSAGE_TYPE, scan.derivedType());
+            out.writeEnum(MESSAGE_TYPE_FIELD, scan.derivedMessageType());
         }
         if (!scan.hasBornTimestamp()) {
-            ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP, metadata.storeTimestampMillis());
+            ProtoFieldWriter.writeTime(out, BORN_TIMESTAMP_FIELD, metadata.storeTimestampMillis());
         }
-        ProtoFieldWriter.writeTime(out, STORE_TIMESTAMP, metadata.storeTimestampMillis());
-        out.writeString(STORE_HOST, storeHost);
+        ProtoFieldWriter.writeTime(out, STORE_TIMESTAMP_FIELD, metadata.storeTimestampMillis());
+        out.writeString(STORE_HOST_FIELD, storeHost);
         if (metadata.receiptHandle().isPresent()) {
-            out.writeString(RECEIPT_HANDLE, metadata.receiptHandle().get());
+            out.writeString(RECEIPT_HANDLE_FIELD, metadata.receiptHandle().get());
         }
-        out.writeInt32(QUEUE_ID, metadata.queueId());
-        out.writeInt64(QUEUE_OFFSET, metadata.queueOffset());
+        out.writeInt32(QUEUE_ID_FIELD, metadata.queueId());
+        out.writeInt64(QUEUE_OFFSET_FIELD, metadata.queueOffset());
         if (metadata.invisibleDuration().isPresent()) {
             Duration invisible = metadata.invisibleDuration().get();
-            ProtoFieldWriter.writeTime(out, INVISIBLE_DURATION, invisible.getSeconds(), invisible.getNano());
+            ProtoFieldWriter.writeTime(out, INVISIBLE_DURATION_FIELD, invisible.getSeconds(), invisible.getNano());
         }
-        out.writeInt32(DELIVERY_ATTEMPT, metadata.deliveryAttempt());
+        out.writeInt32(DELIVERY_ATTEMPT_FIELD, metadata.deliveryAttempt());
     }
 
     private byte[] md5Hex(ByteBuffer stored, ProtoMessageValidator scan) {

@@ -18,7 +18,7 @@ final class ProtoFieldWriter {
 
     /** Writes the tag and length of a field. The caller writes the content. */
     static void writeHeader(CodedOutputStream out, int number, int contentBytes) throws IOException {
-        out.writeTag(number, ProtobufFieldCursor.LENGTH);
+        out.writeTag(number, ProtobufFieldCursor.LENGTH_DELIMITED);
         out.writeUInt32NoTag(contentBytes);
     }
 

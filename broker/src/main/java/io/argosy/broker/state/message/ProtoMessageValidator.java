@@ -37,12 +37,12 @@ public final class ProtoMessageValidator {
 
     private static final int VARINT = ProtobufFieldCursor.VARINT;
     private static final int FIXED64 = ProtobufFieldCursor.FIXED64;
-    private static final int LENGTH = ProtobufFieldCursor.LENGTH;
+    private static final int LENGTH_DELIMITED = ProtobufFieldCursor.LENGTH_DELIMITED;
     private static final int FIXED32 = ProtobufFieldCursor.FIXED32;
 
-    private static final int USER_PROPERTIES = 2;
-    private static final int TAG = 1;
-    private static final int KEYS = 2;
+    private static final int USER_PROPERTIES_FIELD = 2;
+    private static final int TAG_FIELD = 1;
+    private static final int KEYS_FIELD = 2;
     private static final String NESTED_MESSAGE = "a message in system_properties";
 
     /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
@@ -64,8 +64,8 @@ public final class ProtoMessageValidator {
     private int userPropertyCount;
     private int userPropertyBytes;
     private int systemFieldPosition;
-    private int systemPosition;
-    private int systemEnd;
+    private int systemPropertiesPosition;
+    private int systemPropertiesEnd;
     private int bodyPosition;
     private int bodyLength;
     private int tagPosition;
@@ -74,8 +74,8 @@ public final class ProtoMessageValidator {
     private int keyBytes;
     private int messageIdPosition;
     private int messageIdLength;
-    private int groupPosition;
-    private int groupLength;
+    private int messageGroupPosition;
+    private int messageGroupLength;
     private int liteTopicPosition;
     private int liteTopicLength;
     private int bodyEncoding;
@@ -101,10 +101,11 @@ public final class ProtoMessageValidator {
         problem = null;
         messagePosition = position;
         messageEnd = limit;
-        topicPosition = namespacePosition = systemFieldPosition = systemPosition = bodyPosition = ABSENT;
-        tagPosition = messageIdPosition = groupPosition = liteTopicPosition = ABSENT;
-        topicLength = namespaceLength = bodyLength = tagLength = messageIdLength = groupLength = liteTopicLength = 0;
-        systemEnd = ABSENT;
+        topicPosition = namespacePosition = systemFieldPosition = systemPropertiesPosition = bodyPosition = ABSENT;
+        tagPosition = messageIdPosition = messageGroupPosition = liteTopicPosition = ABSENT;
+        topicLength =
+                namespaceLength = bodyLength = tagLength = messageIdLength = messageGroupLength = liteTopicLength = 0;
+        systemPropertiesEnd = ABSENT;
         userPropertyCount = userPropertyBytes = keyCount = keyBytes = 0;
         bodyEncoding = messageType = 0;
         queueId = ABSENT;
@@ -126,21 +127,23 @@ public final class ProtoMessageValidator {
         scan(bytes, propertiesPosition, 0);
         limit = messageEnd = propertiesPosition + propertiesLength;
         while (problem == null && cursor < limit) {
-            int tag = fieldTag();
-            if (problem == null && tag != (USER_PROPERTIES << 3 | LENGTH)) {
+            int tag = readFieldTag();
+            if (problem == null && tag != (USER_PROPERTIES_FIELD << 3 | LENGTH_DELIMITED)) {
                 fail("field " + (tag >>> 3) + " among user properties");
             } else {
                 scanUserProperty();
             }
         }
         if (problem == null) {
-            cursor = systemPosition = systemFields;
-            limit = systemEnd = systemFields + systemLength;
+            cursor = systemPropertiesPosition = systemFields;
+            limit = systemPropertiesEnd = systemFields + systemLength;
         }
         while (problem == null && cursor < limit) {
             int field = in.get(cursor) & 0xff;
             boolean isGroup = cursor + 1 < limit && in.getShort(cursor) == MESSAGE_GROUP_TAG;
-            if (field != (TAG << 3 | LENGTH) && field != (KEYS << 3 | LENGTH) && !isGroup) {
+            if (field != (TAG_FIELD << 3 | LENGTH_DELIMITED)
+                    && field != (KEYS_FIELD << 3 | LENGTH_DELIMITED)
+                    && !isGroup) {
                 fail("field " + (field >>> 3) + " in addition to tag and keys");
             } else {
                 scanSystemField();
@@ -151,30 +154,30 @@ public final class ProtoMessageValidator {
 
     private void scanMessageField() {
         int fieldPosition = cursor;
-        int tag = fieldTag();
+        int tag = readFieldTag();
         switch (tag >>> 3) {
             case 1 -> {
-                if (expect(tag, LENGTH, "topic")) {
+                if (expectWireType(tag, LENGTH_DELIMITED, "topic")) {
                     rejectDuplicateField(topicPosition, "topic");
-                    resource();
+                    scanTopicResource();
                 }
             }
             case 2 -> {
-                if (expect(tag, LENGTH, "user_properties")) {
+                if (expectWireType(tag, LENGTH_DELIMITED, "user_properties")) {
                     scanUserProperty();
                 }
             }
             case 3 -> {
-                if (expect(tag, LENGTH, "system_properties")) {
-                    rejectDuplicateField(systemPosition, "system_properties");
+                if (expectWireType(tag, LENGTH_DELIMITED, "system_properties")) {
+                    rejectDuplicateField(systemPropertiesPosition, "system_properties");
                     systemFieldPosition = fieldPosition;
-                    systemProperties();
+                    scanSystemProperties();
                 }
             }
             case 4 -> {
-                if (expect(tag, LENGTH, "body")) {
+                if (expectWireType(tag, LENGTH_DELIMITED, "body")) {
                     rejectDuplicateField(bodyPosition, "body");
-                    bodyLength = length();
+                    bodyLength = readLength();
                     bodyPosition = cursor;
                     cursor += bodyLength;
                 }
@@ -183,12 +186,12 @@ public final class ProtoMessageValidator {
         }
     }
 
-    private void resource() {
+    private void scanTopicResource() {
         int outer = enterField();
         topicPosition = cursor;
         topicLength = 0;
         while (problem == null && cursor < limit) {
-            int tag = fieldTag();
+            int tag = readFieldTag();
             switch (tag >>> 3) {
                 case 1 -> {
                     namespaceLength = scanString(tag, "topic.resource_namespace");
@@ -209,7 +212,7 @@ public final class ProtoMessageValidator {
         int keyLength = 0;
         int valueLength = 0;
         while (problem == null && cursor < limit) {
-            int tag = fieldTag();
+            int tag = readFieldTag();
             switch (tag >>> 3) {
                 case 1 -> keyLength = scanString(tag, "user_properties.key");
                 case 2 -> valueLength = scanString(tag, "user_properties.value");
@@ -221,10 +224,10 @@ public final class ProtoMessageValidator {
         limit = outer;
     }
 
-    private void systemProperties() {
+    private void scanSystemProperties() {
         int outer = enterField();
-        systemPosition = cursor;
-        systemEnd = limit;
+        systemPropertiesPosition = cursor;
+        systemPropertiesEnd = limit;
         while (problem == null && cursor < limit) {
             scanSystemField();
         }
@@ -232,7 +235,7 @@ public final class ProtoMessageValidator {
     }
 
     private void scanSystemField() {
-        int tag = fieldTag();
+        int tag = readFieldTag();
         int field = tag >>> 3;
         switch (field) {
             case 1 -> {
@@ -248,25 +251,25 @@ public final class ProtoMessageValidator {
                 messageIdPosition = cursor - messageIdLength;
             }
             case 17 -> {
-                groupLength = scanString(tag, "message_group");
-                groupPosition = cursor - groupLength;
+                messageGroupLength = scanString(tag, "message_group");
+                messageGroupPosition = cursor - messageGroupLength;
             }
             case 21 -> {
                 liteTopicLength = scanString(tag, "lite_topic");
                 liteTopicPosition = cursor - liteTopicLength;
             }
             case 8, 10, 12, 18 -> {
-                if (expect(tag, LENGTH, "a text in system_properties")) {
+                if (expectWireType(tag, LENGTH_DELIMITED, "a text in system_properties")) {
                     scanString("system_properties");
                 }
             }
             case 4 -> scanNestedMessage(tag, 1, NESTED_MESSAGE, "digest");
             case 7, 9, 11, 15, 19 -> scanNestedMessage(tag, 2, NESTED_MESSAGE, "");
             case 20 -> scanNestedMessage(tag, 0, "dead_letter_queue", "dead_letter_queue");
-            case 5 -> bodyEncoding = (int) number(tag);
-            case 6 -> messageType = (int) number(tag);
-            case 13 -> queueId = (int) number(tag);
-            case 14, 16, 22 -> number(tag);
+            case 5 -> bodyEncoding = (int) readVarintField(tag);
+            case 6 -> messageType = (int) readVarintField(tag);
+            case 13 -> queueId = (int) readVarintField(tag);
+            case 14, 16, 22 -> readVarintField(tag);
             default -> skip(tag);
         }
         if (field < 32) {
@@ -281,17 +284,17 @@ public final class ProtoMessageValidator {
      */
     private void scanNestedMessage(int outerTag, int varints, String name, String stringName) {
         requireFirstSystemField(outerTag);
-        if (!expect(outerTag, LENGTH, name)) {
+        if (!expectWireType(outerTag, LENGTH_DELIMITED, name)) {
             return;
         }
         int outer = enterField();
         while (problem == null && cursor < limit) {
-            int tag = fieldTag();
+            int tag = readFieldTag();
             int field = tag >>> 3;
             if (field > 2) {
                 skip(tag);
             } else if (field <= varints) {
-                number(tag);
+                readVarintField(tag);
             } else {
                 scanString(tag, stringName);
             }
@@ -320,7 +323,7 @@ public final class ProtoMessageValidator {
         }
     }
 
-    private boolean expect(int tag, int wireType, String field) {
+    private boolean expectWireType(int tag, int wireType, String field) {
         if ((tag & 7) != wireType) {
             fail("wire type " + (tag & 7) + " for " + field);
             return false;
@@ -331,23 +334,23 @@ public final class ProtoMessageValidator {
     /** Moves the limit to the end of a length-delimited field. The caller must restore the returned old limit. */
     private int enterField() {
         int outer = limit;
-        int length = length();
+        int length = readLength();
         if (problem == null) {
             limit = cursor + length;
         }
         return outer;
     }
 
-    private int fieldTag() {
+    private int readFieldTag() {
         long tag = readVarint();
         if (tag >>> 3 == 0 || tag >>> 32 != 0) {
             fail("field number " + (tag >>> 3));
-            return LENGTH | (1 << 30);
+            return LENGTH_DELIMITED | (1 << 30);
         }
         return (int) tag;
     }
 
-    private long number(int tag) {
+    private long readVarintField(int tag) {
         if ((tag & 7) != VARINT) {
             // Calling expect() would concatenate the error text even for valid messages.
             fail("wire type " + (tag & 7) + " for field " + (tag >>> 3));
@@ -373,7 +376,7 @@ public final class ProtoMessageValidator {
         return 0;
     }
 
-    private int length() {
+    private int readLength() {
         long length = readVarint();
         if (length < 0 || length > limit - cursor) {
             fail("length " + length + " beyond the end");
@@ -384,7 +387,7 @@ public final class ProtoMessageValidator {
 
     /** Validates and skips a string field, and returns its length. */
     private int scanString(String field) {
-        int length = length();
+        int length = readLength();
         if (!Utf8Validator.valid(in, cursor, length)) {
             fail(field + " is not UTF-8");
             return 0;
@@ -395,14 +398,14 @@ public final class ProtoMessageValidator {
 
     /** Checks that the field is length-delimited, then reads it like {@link #scanString(String)}. */
     private int scanString(int tag, String field) {
-        return expect(tag, LENGTH, field) ? scanString(field) : 0;
+        return expectWireType(tag, LENGTH_DELIMITED, field) ? scanString(field) : 0;
     }
 
     private void skip(int tag) {
         switch (tag & 7) {
             case VARINT -> readVarint();
             case FIXED64 -> skipBytes(8);
-            case LENGTH -> skipBytes(length());
+            case LENGTH_DELIMITED -> skipBytes(readLength());
             case FIXED32 -> skipBytes(4);
             default -> fail("wire type " + (tag & 7));
         }
@@ -487,13 +490,13 @@ public final class ProtoMessageValidator {
     }
 
     /** Returns the position of the content of system_properties. */
-    public int systemPosition() {
-        return systemPosition;
+    public int systemPropertiesPosition() {
+        return systemPropertiesPosition;
     }
 
     /** Returns the position after the last byte of system_properties. */
-    public int systemEnd() {
-        return systemEnd;
+    public int systemPropertiesEnd() {
+        return systemPropertiesEnd;
     }
 
     /** Returns whether system_properties contains the field with this number. */
@@ -525,7 +528,7 @@ public final class ProtoMessageValidator {
 
     /** Returns the message group's hash, like {@link SystemPropertyReader#groupHashOf}; 0 if there is none. */
     public int groupHash() {
-        return groupLength == 0 ? 0 : BytesHash.ofTag(in, groupPosition, groupLength);
+        return messageGroupLength == 0 ? 0 : BytesHash.ofTag(in, messageGroupPosition, messageGroupLength);
     }
 
     public int keyCount() {
@@ -550,7 +553,7 @@ public final class ProtoMessageValidator {
     }
 
     public Optional<String> messageGroup() {
-        return optionalText(groupPosition, groupLength);
+        return optionalText(messageGroupPosition, messageGroupLength);
     }
 
     public Optional<String> liteTopic() {
@@ -571,11 +574,11 @@ public final class ProtoMessageValidator {
      * Infers the type of a message that declares none, from fields such as its delivery time and message group. A
      * transactional message has no such field, so it is reported as normal.
      */
-    public int derivedType() {
+    public int derivedMessageType() {
         if (hasDeliveryTimestamp()) {
             return TYPE_DELAY;
         }
-        if (groupLength > 0) {
+        if (messageGroupLength > 0) {
             return TYPE_FIFO;
         }
         if (liteTopicLength > 0) {
@@ -602,10 +605,10 @@ public final class ProtoMessageValidator {
     }
 
     /** Visits the user properties in wire order. A key may occur twice, in which case the last value applies. */
-    public void userProperties(PairVisitor visitor) {
+    public void visitUserProperties(PairVisitor visitor) {
         ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, messagePosition, messageEnd);
         while (cursor.next()) {
-            if (cursor.field != 2) {
+            if (cursor.fieldNumber != 2) {
                 continue;
             }
             ProtobufFieldCursor pair = new ProtobufFieldCursor(in, cursor.valuePosition, cursor.valueEnd);
@@ -614,10 +617,10 @@ public final class ProtoMessageValidator {
             int valuePosition = cursor.valuePosition;
             int valueLength = 0;
             while (pair.next()) {
-                if (pair.field == 1) {
+                if (pair.fieldNumber == 1) {
                     keyPosition = pair.valuePosition;
                     keyLength = pair.valueEnd - pair.valuePosition;
-                } else if (pair.field == 2) {
+                } else if (pair.fieldNumber == 2) {
                     valuePosition = pair.valuePosition;
                     valueLength = pair.valueEnd - pair.valuePosition;
                 }
@@ -629,13 +632,14 @@ public final class ProtoMessageValidator {
     }
 
     /** Visits the message keys in order. */
-    public void keys(RangeVisitor visitor) {
-        if (systemPosition == ABSENT) {
+    public void visitKeys(RangeVisitor visitor) {
+        if (systemPropertiesPosition == ABSENT) {
             return;
         }
-        ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, systemPosition, systemEnd);
+        ProtobufFieldCursor cursor = new ProtobufFieldCursor(in, systemPropertiesPosition, systemPropertiesEnd);
         while (cursor.next()) {
-            if (cursor.field == 2 && !visitor.visit(in, cursor.valuePosition, cursor.valueEnd - cursor.valuePosition)) {
+            if (cursor.fieldNumber == 2
+                    && !visitor.visit(in, cursor.valuePosition, cursor.valueEnd - cursor.valuePosition)) {
                 return;
             }
         }

@@ -9,17 +9,17 @@ final class ProtobufFieldCursor {
     static final int VARINT = 0;
 
     static final int FIXED64 = 1;
-    static final int LENGTH = 2;
+    static final int LENGTH_DELIMITED = 2;
     static final int FIXED32 = 5;
 
     private final ByteBuffer in;
     private int nextPosition;
     private final int endPosition;
-    int field;
+    int fieldNumber;
     int valuePosition;
     int valueEnd;
     /** The value of the current field, if it is a varint. */
-    long number;
+    long varintValue;
 
     ProtobufFieldCursor(ByteBuffer in, int position, int endPosition) {
         this.in = in;
@@ -32,15 +32,15 @@ final class ProtobufFieldCursor {
             return false;
         }
         int tag = (int) readVarint();
-        field = tag >>> 3;
+        fieldNumber = tag >>> 3;
         switch (tag & 7) {
             case VARINT -> {
                 valuePosition = nextPosition;
-                number = readVarint();
+                varintValue = readVarint();
                 valueEnd = nextPosition;
             }
             case FIXED64 -> advanceOverValue(8);
-            case LENGTH -> {
+            case LENGTH_DELIMITED -> {
                 int length = (int) readVarint();
                 advanceOverValue(length);
             }

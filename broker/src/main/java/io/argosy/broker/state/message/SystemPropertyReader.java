@@ -14,13 +14,13 @@ public final class SystemPropertyReader {
     public static final int ABSENT = ProtoMessageValidator.ABSENT;
 
     /** Field numbers in apache.rocketmq.v2.SystemProperties. */
-    private static final int KEYS = 2;
+    private static final int KEYS_FIELD = 2;
 
-    public static final int MESSAGE_ID = 3;
+    public static final int MESSAGE_ID_FIELD = 3;
 
-    private static final int SYSTEM_PROPERTIES = 3;
-    private static final int DELIVERY_TIMESTAMP = 11;
-    private static final int MESSAGE_GROUP = 17;
+    private static final int SYSTEM_PROPERTIES_FIELD = 3;
+    private static final int DELIVERY_TIMESTAMP_FIELD = 11;
+    private static final int MESSAGE_GROUP_FIELD = 17;
 
     private SystemPropertyReader() {}
 
@@ -28,7 +28,7 @@ public final class SystemPropertyReader {
     private static ProtobufFieldCursor systemPropertyCursor(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor cursor = new ProtobufFieldCursor(message, position, position + length);
         while (cursor.next()) {
-            if (cursor.field == SYSTEM_PROPERTIES) {
+            if (cursor.fieldNumber == SYSTEM_PROPERTIES_FIELD) {
                 return new ProtobufFieldCursor(message, cursor.valuePosition, cursor.valueEnd);
             }
         }
@@ -40,7 +40,7 @@ public final class SystemPropertyReader {
         ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         long found = ABSENT;
         while (system.next()) {
-            if (system.field == MESSAGE_ID) {
+            if (system.fieldNumber == MESSAGE_ID_FIELD) {
                 found = (long) system.valuePosition << 32 | (system.valueEnd - system.valuePosition);
             }
         }
@@ -62,7 +62,7 @@ public final class SystemPropertyReader {
 
     private static void visitKeys(ProtobufFieldCursor system, ByteBuffer bytes, RangeVisitor visitor) {
         while (system.next()) {
-            if (system.field == KEYS
+            if (system.fieldNumber == KEYS_FIELD
                     && !visitor.visit(bytes, system.valuePosition, system.valueEnd - system.valuePosition)) {
                 return;
             }
@@ -77,7 +77,7 @@ public final class SystemPropertyReader {
         ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         int hash = 0;
         while (system.next()) {
-            if (system.field == MESSAGE_GROUP) {
+            if (system.fieldNumber == MESSAGE_GROUP_FIELD) {
                 hash = BytesHash.ofTag(message, system.valuePosition, system.valueEnd - system.valuePosition);
             }
         }
@@ -88,7 +88,7 @@ public final class SystemPropertyReader {
     public static long deliveryMillisOf(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         while (system.next()) {
-            if (system.field == DELIVERY_TIMESTAMP) {
+            if (system.fieldNumber == DELIVERY_TIMESTAMP_FIELD) {
                 return millis(new ProtobufFieldCursor(message, system.valuePosition, system.valueEnd));
             }
         }
@@ -99,8 +99,8 @@ public final class SystemPropertyReader {
         long seconds = 0;
         long nanos = 0;
         while (timestamp.next()) {
-            seconds = timestamp.field == 1 ? timestamp.number : seconds;
-            nanos = timestamp.field == 2 ? timestamp.number : nanos;
+            seconds = timestamp.fieldNumber == 1 ? timestamp.varintValue : seconds;
+            nanos = timestamp.fieldNumber == 2 ? timestamp.varintValue : nanos;
         }
         // Clamp a delivery time before 1970 to 1 ms, because 0 means "no delivery time". A time in the past causes
         // immediate delivery.

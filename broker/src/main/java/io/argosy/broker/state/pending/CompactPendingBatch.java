@@ -23,7 +23,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
 
     private final StorePendingBatch command;
     private final CompactBatch batch;
-    private final CompactBatchExpander messages;
+    private final CompactBatchExpander expander;
 
     /**
      * Cursors positioned at every {@link #MESSAGES_PER_CURSOR}-th message of the batch, as starting points for random access. They
@@ -34,7 +34,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
     CompactPendingBatch(StorePendingBatch command) {
         this.command = command;
         batch = command.batch();
-        messages = new CompactBatchExpander(batch, batch.decompressBodies().orElseThrow(), command.topic());
+        expander = new CompactBatchExpander(batch, batch.decompressBodies().orElseThrow(), command.topic());
         cursors = new CompactBatchCursor[(batch.count() + MESSAGES_PER_CURSOR - 1) / MESSAGES_PER_CURSOR];
         CompactBatchCursor cursor = batch.cursor();
         for (int i = 0; i < cursors.length; i++) {
@@ -76,7 +76,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
 
     @Override
     public int expandedBytes() {
-        return (int) Math.min(Integer.MAX_VALUE, messages.sizeBytes());
+        return (int) Math.min(Integer.MAX_VALUE, expander.sizeBytes());
     }
 
     @Override
@@ -91,7 +91,8 @@ final class CompactPendingBatch implements PendingMessageBatch {
         }
         CompactBatchCursor cursor = cursorAt(ordinal);
         ProtoMessageValidator scan = new ProtoMessageValidator();
-        if (!scan.scanAttributes(batch.bytes(), 0, 0, cursor.systemPosition(), cursor.systemLength())) {
+        if (!scan.scanAttributes(
+                batch.bytes(), 0, 0, cursor.systemPropertiesPosition(), cursor.systemPropertiesLength())) {
             throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
         }
         return scan.tagHash();
@@ -99,7 +100,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
 
     @Override
     public ByteBuffer message(int ordinal) {
-        return messages.message(cursorAt(ordinal));
+        return expander.message(cursorAt(ordinal));
     }
 
     @Override

@@ -21,14 +21,14 @@ public final class PendingEnqueueBatcher {
 
     private record Queue(int topicId, int queueId) {}
 
-    private static final class Group {
+    private static final class QueueBatch {
         private final List<PendingMessage> messages = new ArrayList<>();
         private int bytes;
     }
 
     private final long nowMillis;
     private final BiConsumer<ConditionalEnqueue, List<PendingMessage>> sink;
-    private final Map<Queue, Group> groups = new LinkedHashMap<>();
+    private final Map<Queue, QueueBatch> groups = new LinkedHashMap<>();
 
     /**
      * Creates a batcher whose commands carry the given timestamp.
@@ -42,7 +42,7 @@ public final class PendingEnqueueBatcher {
 
     public void add(PendingMessage message) {
         Queue queue = new Queue(message.topicId(), message.queueId());
-        Group group = groups.computeIfAbsent(queue, first -> new Group());
+        QueueBatch group = groups.computeIfAbsent(queue, first -> new QueueBatch());
         group.messages.add(message);
         group.bytes += message.bytes().remaining();
         if (group.messages.size() == ENTRY_MESSAGES || group.bytes >= ENTRY_BYTES) {
@@ -57,7 +57,7 @@ public final class PendingEnqueueBatcher {
         groups.clear();
     }
 
-    private void emit(Queue queue, Group group) {
+    private void emit(Queue queue, QueueBatch group) {
         PublishBatch.Builder batch = new PublishBatch.Builder(
                 queue.topicId, queue.queueId, nowMillis, ClientHash.NONE, group.messages.size(), group.bytes);
         for (PendingMessage message : group.messages) {

@@ -29,7 +29,7 @@ final class PendingEntryRow {
     private static final byte VERSION = 1;
 
     private static final int HALF_FLAG_POS = 1;
-    private static final int TOPIC = 2;
+    private static final int TOPIC_POS = 2;
     private static final int QUEUE_POS = 6;
     private static final int TIME_POS = 10;
     private static final int EXPIRY_POS = 18;
@@ -162,12 +162,12 @@ final class PendingEntryRow {
         State state = switch (status(ordinal)) {
             case CANCELLED -> State.WITHDRAWN;
             case COMMITTED -> State.COMMITTED;
-            default -> isTransactional() ? State.HALF : State.WAITS;
+            default -> isTransactional() ? State.HALF : State.DELAYED;
         };
         return Optional.of(new PendingMessage(
                 PendingMessage.ticket(logIndex, ordinal),
                 row.getLong(TIME_POS) + dueDeltaMillis(ordinal),
-                row.getInt(TOPIC),
+                row.getInt(TOPIC_POS),
                 row.getInt(QUEUE_POS),
                 0,
                 state,

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  */
 final class PendingEntryTable {
 
-    private static final long RECENT_BYTES_MAX = 4 << 20;
+    private static final long CACHE_BYTES_MAX = 4 << 20;
 
     /** The estimated heap overhead of each cached row. */
     private static final int ROW_OVERHEAD_BYTES = 200;
@@ -52,7 +52,7 @@ final class PendingEntryTable {
      * fills it, and that thread evicts a row before changing it in the store.
      */
     private final LogIndexLruCache<PendingEntryRow> rowCache =
-            new LogIndexLruCache<>(RECENT_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
+            new LogIndexLruCache<>(CACHE_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
 
     /**
      * The row changes made by the batch of log entries that is being applied, by log index. They are not in the store
@@ -78,7 +78,8 @@ final class PendingEntryTable {
                 Family.META,
                 PendingMessageKeys.ofEntry(fromIndex),
                 PendingMessageKeys.ofEntry(toIndex),
-                (key, value) -> visitor.test(PendingEntryRow.decode(PendingMessageKeys.numberOf(key), value)));
+                (key, value) ->
+                        visitor.test(PendingEntryRow.decode(PendingMessageKeys.ticketOrLogIndexOf(key), value)));
     }
 
     /** Visits all rows from newest to oldest, until the visitor returns false. */
@@ -87,7 +88,8 @@ final class PendingEntryTable {
                 Family.META,
                 PendingMessageKeys.ofEntry(0),
                 PendingMessageKeys.ofEntry(Long.MAX_VALUE),
-                (key, value) -> visitor.test(PendingEntryRow.decode(PendingMessageKeys.numberOf(key), value)));
+                (key, value) ->
+                        visitor.test(PendingEntryRow.decode(PendingMessageKeys.ticketOrLogIndexOf(key), value)));
     }
 
     // The following methods are called only on the applier thread.
@@ -95,7 +97,7 @@ final class PendingEntryTable {
     /**
      * Returns the row of the log entry with the given index, including changes that are not written to the store yet.
      */
-    Optional<PendingEntryRow> current(long logIndex) {
+    Optional<PendingEntryRow> findIncludingUnwritten(long logIndex) {
         Change change = changes.get(logIndex);
         return change == null ? find(logIndex) : change.after;
     }
@@ -134,7 +136,7 @@ final class PendingEntryTable {
      * <p>Each such entry has a marker key, and only those keys are scanned. Scanning the rows would be slow, because
      * millions of them may describe only finished messages.
      */
-    OptionalLong firstPending(long fromIndex, long toIndex) {
+    OptionalLong firstPendingLogIndex(long fromIndex, long toIndex) {
         long[] first = {toIndex};
         changes.forEach((logIndex, change) -> {
             if (hasPending(change.after)) {
@@ -147,8 +149,8 @@ final class PendingEntryTable {
                     PendingMessageKeys.inLogKey(fromIndex),
                     PendingMessageKeys.inLogKey(first[0]),
                     (key, value) -> {
-                        boolean changed = changes.containsKey(PendingMessageKeys.numberOf(key));
-                        first[0] = changed ? first[0] : PendingMessageKeys.numberOf(key);
+                        boolean changed = changes.containsKey(PendingMessageKeys.ticketOrLogIndexOf(key));
+                        first[0] = changed ? first[0] : PendingMessageKeys.ticketOrLogIndexOf(key);
                         return changed;
                     });
         }
@@ -161,7 +163,7 @@ final class PendingEntryTable {
      * @param nowMillis the timestamp of the log entry that made the last change
      * @param timed receives each time at which the leader must act, because a delayed message is due or a row expires
      */
-    void index(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
+    void writeChanges(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
         changes.forEach((logIndex, change) -> {
             rowCache.remove(logIndex);
             Optional<PendingEntryRow> after = change.rowToStore();
@@ -170,9 +172,9 @@ final class PendingEntryTable {
             } else if (!hasPending(after) && hasPending(change.before)) {
                 batch.delete(Family.META, PendingMessageKeys.inLogKey(logIndex));
             }
-            Optional<byte[]> key = after.map(PendingEntryTable::keyInIndex);
+            Optional<byte[]> key = after.map(PendingEntryTable::indexKeyOf);
             change.before
-                    .map(PendingEntryTable::keyInIndex)
+                    .map(PendingEntryTable::indexKeyOf)
                     .filter(old -> key.isEmpty() || !Arrays.equals(old, key.get()))
                     .ifPresent(old -> batch.delete(Family.META, old));
             if (after.isEmpty()) {
@@ -191,9 +193,9 @@ final class PendingEntryTable {
         });
     }
 
-    private static byte[] keyInIndex(PendingEntryRow row) {
+    private static byte[] indexKeyOf(PendingEntryRow row) {
         return PendingMessageKeys.entryIndexKey(
-                row.hasOpenTransactions() ? PendingMessageKeys.HALF_INDEX : PendingMessageKeys.TIME_INDEX,
+                row.hasOpenTransactions() ? PendingMessageKeys.HALF_MESSAGE_INDEX : PendingMessageKeys.TIME_INDEX,
                 row.nextDueMillis(),
                 row.logIndex());
     }

@@ -21,7 +21,7 @@ final class PendingIndexScan {
     private final DueTicket from;
     private final Predicate<DueTicket> visitor;
     private final PriorityQueue<EntryCursor> openCursors = new PriorityQueue<>(Comparator.comparing(EntryCursor::next));
-    private boolean continuing = true;
+    private boolean shouldContinue = true;
 
     private PendingIndexScan(DueTicket from, Predicate<DueTicket> visitor) {
         this.from = from;
@@ -44,17 +44,17 @@ final class PendingIndexScan {
         ByteBuffer source = ByteBuffer.wrap(key, 1, 16);
         DueTicket at = new DueTicket(source.getLong(), source.getLong());
         visitBefore(at);
-        if (PendingMessageKeys.isEntryInIndex(key)) {
+        if (PendingMessageKeys.isEntryIndexKey(key)) {
             advance(PendingEntryRow.decode(PendingMessage.logIndexOf(at.ticket()), value)
                     .dueTickets());
         } else {
             visit(at);
         }
-        return continuing;
+        return shouldContinue;
     }
 
     private void visitBefore(DueTicket end) {
-        while (continuing
+        while (shouldContinue
                 && !openCursors.isEmpty()
                 && openCursors.element().next.compareTo(end) < 0) {
             EntryCursor first = openCursors.remove();
@@ -70,8 +70,8 @@ final class PendingIndexScan {
     }
 
     private void visit(DueTicket due) {
-        if (continuing && due.compareTo(from) >= 0) {
-            continuing = visitor.test(due);
+        if (shouldContinue && due.compareTo(from) >= 0) {
+            shouldContinue = visitor.test(due);
         }
     }
 }

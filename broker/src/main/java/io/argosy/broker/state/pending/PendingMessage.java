@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  *     separately stored outcome record of a committed message, it is the commit time
  * @param tagHash the hash of the tag, as stored in the queue index; valid only if the bytes are present
  * @param user the sender of a transactional message; empty if unknown, and for other messages
- * @param bytes the message as it was sent; empty in an outcome record, and unavailable while {@link #isInLog} is true
+ * @param bytes the message as it was sent; empty in an outcome record, and unavailable while {@link #isPayloadInLog} is true
  */
 public record PendingMessage(
         long ticket,
@@ -31,9 +31,9 @@ public record PendingMessage(
      * a consistent response. The period starts at the message's delivery time, or its arrival time if it is
      * transactional.
      */
-    public static final long WITHDRAWN_REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
+    public static final long CANCELLED_OUTCOME_RETENTION_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private static final long COMMITTED_REMEMBERED_MILLIS = TimeUnit.MINUTES.toMillis(10);
+    private static final long COMMITTED_OUTCOME_RETENTION_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
@@ -45,7 +45,7 @@ public record PendingMessage(
      */
     private static final byte VERSION_WITH_USER = 2;
 
-    private static final int BYTES_POSITION = 22;
+    private static final int PAYLOAD_POSITION = 22;
 
     /**
      * The state of a delayed or transactional message. The codes are persisted, and the package documentation lists the
@@ -53,7 +53,7 @@ public record PendingMessage(
      */
     public enum State {
         /** A delayed message that awaits its delivery time. */
-        WAITS(0),
+        DELAYED(0),
         /** A message that was canceled or rolled back, and will not be delivered. */
         WITHDRAWN(1),
         /**
@@ -113,19 +113,19 @@ public record PendingMessage(
      * Returns whether the message still waits to be enqueued and this object lacks its bytes.
      * {@link PendingMessageReader} can then read the bytes from the Raft log.
      */
-    public boolean isInLog() {
+    public boolean isPayloadInLog() {
         return isPending() && !bytes.hasRemaining();
     }
 
     /**
      * Returns the serialized message.
      *
-     * @throws IllegalStateException if the bytes have not been read from the log yet ({@link #isInLog}), so that an
+     * @throws IllegalStateException if the bytes have not been read from the log yet ({@link #isPayloadInLog}), so that an
      *     empty buffer is never mistaken for the message
      */
     @Override
     public ByteBuffer bytes() {
-        if (isInLog()) {
+        if (isPayloadInLog()) {
             throw new IllegalStateException("the bytes of waiting message " + ticket + " were not fetched");
         }
         return bytes;
@@ -137,12 +137,13 @@ public record PendingMessage(
 
     /** Returns whether the message still awaits its delivery time or the end of its transaction. */
     public boolean isPending() {
-        return state == State.WAITS || state == State.HALF;
+        return state == State.DELAYED || state == State.HALF;
     }
 
     /** Returns the time until which the state remembers that this message was committed or canceled. */
     public long expiryMillis() {
-        return dueMillis + (state == State.COMMITTED ? COMMITTED_REMEMBERED_MILLIS : WITHDRAWN_REMEMBERED_MILLIS);
+        return dueMillis
+                + (state == State.COMMITTED ? COMMITTED_OUTCOME_RETENTION_MILLIS : CANCELLED_OUTCOME_RETENTION_MILLIS);
     }
 
     /**
@@ -160,7 +161,7 @@ public record PendingMessage(
     byte[] encode() {
         byte[] by = user.getBytes(StandardCharsets.UTF_8);
         int userBytes = by.length == 0 ? 0 : 2 + by.length;
-        ByteBuffer value = ByteBuffer.allocate(BYTES_POSITION + userBytes + bytes.remaining());
+        ByteBuffer value = ByteBuffer.allocate(PAYLOAD_POSITION + userBytes + bytes.remaining());
         value.put(by.length == 0 ? VERSION : VERSION_WITH_USER)
                 .put(state.code)
                 .putLong(dueMillis)
@@ -174,12 +175,12 @@ public record PendingMessage(
     }
 
     static PendingMessage decode(long ticket, byte[] value) {
-        if (value.length < BYTES_POSITION || (value[0] != VERSION && value[0] != VERSION_WITH_USER)) {
+        if (value.length < PAYLOAD_POSITION || (value[0] != VERSION && value[0] != VERSION_WITH_USER)) {
             throw new IllegalStateException("waiting message " + ticket + " is stored in an unknown layout");
         }
         ByteBuffer source = ByteBuffer.wrap(value);
-        int userLength = value[0] == VERSION ? 0 : source.getShort(BYTES_POSITION) & 0xffff;
-        int position = value[0] == VERSION ? BYTES_POSITION : BYTES_POSITION + 2 + userLength;
+        int userLength = value[0] == VERSION ? 0 : source.getShort(PAYLOAD_POSITION) & 0xffff;
+        int position = value[0] == VERSION ? PAYLOAD_POSITION : PAYLOAD_POSITION + 2 + userLength;
         return new PendingMessage(
                 ticket,
                 source.getLong(2),

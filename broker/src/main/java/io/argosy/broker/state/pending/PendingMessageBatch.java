@@ -71,7 +71,7 @@ public interface PendingMessageBatch {
      * Returns the messages in the batch format of the Argosy client, if the log entry stores them that way; empty if
      * they are individually encoded.
      */
-    default Optional<CompactBatch> compact() {
+    default Optional<CompactBatch> asCompactBatch() {
         return compactCommand().map(StorePendingBatch::batch);
     }
 }

@@ -12,22 +12,22 @@ final class PendingMessageKeys {
     // records of committed or canceled messages, by expiry time. The index HALF holds uncommitted transactional
     // messages, by arrival time.
     static final byte TIME_INDEX = 2;
-    static final byte HALF_INDEX = 4;
+    static final byte HALF_MESSAGE_INDEX = 4;
 
     private static final byte MESSAGE_PREFIX = 1;
     private static final byte TOTALS_PREFIX = 3;
     private static final byte ENTRY_PREFIX = 5;
     private static final byte IN_LOG_PREFIX = 6;
 
-    private static final int IN_INDEX_BYTES = 17;
+    private static final int INDEX_KEY_BYTES = 17;
 
     private PendingMessageKeys() {}
 
-    static byte[] totals() {
+    static byte[] totalsKey() {
         return new byte[] {TOTALS_PREFIX};
     }
 
-    static byte[] totalsOf(int topicId) {
+    static byte[] totalsKeyOf(int topicId) {
         return ByteBuffer.allocate(5).put(TOTALS_PREFIX).putInt(topicId).array();
     }
 
@@ -51,12 +51,12 @@ final class PendingMessageKeys {
      * Returns the 8-byte number that follows a key's prefix. Depending on the kind of key, it is the ID of a delayed or
      * transactional message, or a log index.
      */
-    static long numberOf(byte[] key) {
+    static long ticketOrLogIndexOf(byte[] key) {
         return ByteBuffer.wrap(key).getLong(1);
     }
 
     static byte[] indexKey(byte index, long timeMillis, long ticket) {
-        return ByteBuffer.allocate(IN_INDEX_BYTES)
+        return ByteBuffer.allocate(INDEX_KEY_BYTES)
                 .put(index)
                 .putLong(Math.max(0, timeMillis))
                 .putLong(ticket)
@@ -68,10 +68,10 @@ final class PendingMessageKeys {
      * message may also have a key of its own, with the same time. An extra byte keeps the two keys distinct.
      */
     static byte[] entryIndexKey(byte index, long timeMillis, long logIndex) {
-        return Arrays.copyOf(indexKey(index, timeMillis, PendingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);
+        return Arrays.copyOf(indexKey(index, timeMillis, PendingMessage.ticket(logIndex, 0)), INDEX_KEY_BYTES + 1);
     }
 
-    static boolean isEntryInIndex(byte[] key) {
-        return key.length > IN_INDEX_BYTES;
+    static boolean isEntryIndexKey(byte[] key) {
+        return key.length > INDEX_KEY_BYTES;
     }
 }

@@ -16,7 +16,7 @@ public final class PendingMessageReader {
      * The maximum size of the cache of log entries. Callers request one message at a time and alternate between many
      * entries, so each entry would otherwise be read many times.
      */
-    private static final long RECENT_BYTES_MAX = 16 << 20;
+    private static final long CACHE_BYTES_MAX = 16 << 20;
 
     /** The estimated heap overhead of each cached log entry, in addition to the overhead per message. */
     private static final int ENTRY_OVERHEAD_BYTES = 512;
@@ -38,7 +38,7 @@ public final class PendingMessageReader {
     private final PendingMessageTable pendingTable;
     private final MessageLog log;
     private final LogIndexLruCache<PendingMessageBatch> batchCache = new LogIndexLruCache<>(
-            RECENT_BYTES_MAX,
+            CACHE_BYTES_MAX,
             batch -> ENTRY_OVERHEAD_BYTES + batch.count() * MESSAGE_OVERHEAD_BYTES + batch.sizeBytes());
 
     public PendingMessageReader(PendingMessageTable pendingTable, MessageLog log) {
@@ -53,8 +53,8 @@ public final class PendingMessageReader {
      *
      * @throws UnreadableException if the message is still waiting in a log entry that cannot be read
      */
-    public Optional<PendingMessage> withBytes(PendingMessage message) {
-        if (!message.isInLog()) {
+    public Optional<PendingMessage> loadPayload(PendingMessage message) {
+        if (!message.isPayloadInLog()) {
             return Optional.of(message);
         }
         PendingMessageBatch batch;
@@ -62,16 +62,16 @@ public final class PendingMessageReader {
             batch = batch(message.logIndex());
         } catch (UnreadableException e) {
             Optional<PendingMessage> now = pendingTable.find(message.ticket());
-            if (now.filter(PendingMessage::isInLog).isPresent()) {
+            if (now.filter(PendingMessage::isPayloadInLog).isPresent()) {
                 throw e;
             }
             return now;
         }
-        return Optional.of(withBytes(message, batch));
+        return Optional.of(loadPayload(message, batch));
     }
 
     /** Returns the given message with its bytes filled in from the already loaded messages of its log entry. */
-    public static PendingMessage withBytes(PendingMessage message, PendingMessageBatch batch) {
+    public static PendingMessage loadPayload(PendingMessage message, PendingMessageBatch batch) {
         ByteBuffer bytes = batch.message(message.ordinal());
         // Copy a message that is a small part of its entry, because a view would keep the whole entry in memory.
         ByteBuffer own = bytes.remaining() >= batch.sizeBytes() / 4
@@ -100,7 +100,7 @@ public final class PendingMessageReader {
         try {
             LogEntry entry = log.cachedEntry(logIndex)
                     .orElseGet(() -> log.readBlocking(logIndex, 1).get(0));
-            return PendingMessageBatch.of(entry.detached().payload());
+            return PendingMessageBatch.of(entry.withUnsharedPayload().payload());
         } catch (RuntimeException e) {
             throw new UnreadableException(logIndex, e);
         }

@@ -86,7 +86,7 @@ public final class PendingMessageTable implements CommandApplier {
     // in the same batch must see these changes.
     private final Map<Long, Optional<PendingMessage>> dirtyMessages = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(META);
-    private long earliestMillis = Long.MAX_VALUE;
+    private long earliestDueMillis = Long.MAX_VALUE;
     private long lastEntryMillis;
 
     public PendingMessageTable(StateStore store, FeatureLevel features) {
@@ -102,8 +102,8 @@ public final class PendingMessageTable implements CommandApplier {
         topicTotals.reload(source);
         dirtyMessages.clear();
         writes.clear();
-        earliestMillis = Long.MAX_VALUE;
-        totals = source.get(META, PendingMessageKeys.totals())
+        earliestDueMillis = Long.MAX_VALUE;
+        totals = source.get(META, PendingMessageKeys.totalsKey())
                 .map(Totals::decode)
                 .orElse(Totals.NONE);
     }
@@ -130,7 +130,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     /** Returns a live view of the totals by topic ID. It omits the messages from before feature level 17. */
     public Map<Integer, Totals> totalsByTopic() {
-        return topicTotals.view();
+        return topicTotals.totalsByTopicId();
     }
 
     /**
@@ -141,7 +141,7 @@ public final class PendingMessageTable implements CommandApplier {
         listeners.add(listener);
     }
 
-    /** Looks up a message. For one that is {@linkplain PendingMessage#isInLog in the log}, returns metadata only. */
+    /** Looks up a message. For one that is {@linkplain PendingMessage#isPayloadInLog in the log}, returns metadata only. */
     public Optional<PendingMessage> find(long ticket) {
         // A message is tracked either in its log entry's shared row or in a row of its own. It can concurrently move
         // from the shared row to its own, but never back. Checking the shared row first therefore cannot miss it.
@@ -190,23 +190,24 @@ public final class PendingMessageTable implements CommandApplier {
 
     /** Visits the tickets of uncommitted transactional messages in order of arrival time. */
     public void scanHalfMessages(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.HALF_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
+        PendingIndexScan.run(
+                store, PendingMessageKeys.HALF_MESSAGE_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
     /** Like {@link #scanHalfMessages(long, long, Predicate)}, but starts at the given time and ticket. */
     public void scanHalfMessages(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.HALF_INDEX, from, toMillis, visitor);
+        PendingIndexScan.run(store, PendingMessageKeys.HALF_MESSAGE_INDEX, from, toMillis, visitor);
     }
 
     /** Visits, in log order, the waiting messages whose bytes are only in the log entries [fromIndex, toIndex). */
-    public void scanInLog(long fromIndex, long toIndex, Predicate<PendingMessage> visitor) {
+    public void scanMessagesInLog(long fromIndex, long toIndex, Predicate<PendingMessage> visitor) {
         if (totals.messages > 0) {
             entries.scan(fromIndex, toIndex, row -> visit(row, visitor));
         }
     }
 
     /** Visits all waiting messages whose bytes are only in the Raft log, newest log entry first. */
-    public void scanInLogBackwards(Predicate<PendingMessage> visitor) {
+    public void scanMessagesInLogBackwards(Predicate<PendingMessage> visitor) {
         entries.scanBackwards(row -> visit(row, visitor));
     }
 
@@ -223,7 +224,7 @@ public final class PendingMessageTable implements CommandApplier {
     public void scanMessageRows(
             long fromTicket, long toTicket, boolean newestFirst, Predicate<PendingMessage> visitor) {
         BiPredicate<byte[], byte[]> predicate =
-                (key, value) -> visitor.test(PendingMessage.decode(PendingMessageKeys.numberOf(key), value));
+                (key, value) -> visitor.test(PendingMessage.decode(PendingMessageKeys.ticketOrLogIndexOf(key), value));
         byte[] from = PendingMessageKeys.ofMessage(fromTicket);
         byte[] to = PendingMessageKeys.ofMessage(toTicket);
         if (newestFirst) {
@@ -262,7 +263,7 @@ public final class PendingMessageTable implements CommandApplier {
         if (row.isPresent()) {
             entries.add(row.get());
             startTopicTotals(logIndex);
-            count(batch.topicId(), logIndex, batch.count(), row.get().pendingBytes());
+            addToTotals(batch.topicId(), logIndex, batch.count(), row.get().pendingBytes());
             return;
         }
         for (int i = 0; i < batch.count(); i++) {
@@ -281,16 +282,16 @@ public final class PendingMessageTable implements CommandApplier {
                 batch.topicId(),
                 batch.queueId(),
                 batch.tagHash(ordinal),
-                half ? State.HALF : State.WAITS,
+                half ? State.HALF : State.DELAYED,
                 half ? batch.user() : "",
                 batch.message(ordinal)));
     }
 
     private void add(PendingMessage message) {
         put(message);
-        writes.put(keyInIndex(message), new byte[0]);
-        count(message.topicId(), message.logIndex(), 1, message.bytes().remaining());
-        if (message.state() == State.WAITS) {
+        writes.put(indexKeyOf(message), new byte[0]);
+        addToTotals(message.topicId(), message.logIndex(), 1, message.bytes().remaining());
+        if (message.state() == State.DELAYED) {
             trackDueTime(message.dueMillis());
         }
     }
@@ -302,15 +303,16 @@ public final class PendingMessageTable implements CommandApplier {
      */
     public boolean markEnqueued(long ticket, long entryTimeMillis) {
         lastEntryMillis = entryTimeMillis;
-        Optional<PendingMessage> message = current(ticket).filter(PendingMessage::isPending);
+        Optional<PendingMessage> message = findIncludingUnwritten(ticket).filter(PendingMessage::isPending);
         message.ifPresent(found -> {
             if (found.state() == State.HALF) {
                 recordOutcome(found, found.withOutcome(State.COMMITTED, entryTimeMillis));
-            } else if (found.isInLog()) {
+            } else if (found.isPayloadInLog()) {
                 updateStatus(found, row -> row.untrack(found.ordinal()));
             } else {
                 remove(found, found.dueMillis());
-                count(found.topicId(), found.logIndex(), -1, -found.bytes().remaining());
+                addToTotals(
+                        found.topicId(), found.logIndex(), -1, -found.bytes().remaining());
             }
         });
         return message.isPresent();
@@ -318,16 +320,16 @@ public final class PendingMessageTable implements CommandApplier {
 
     /** Replaces a message with a temporary record of its commit or cancellation, to answer retried requests. */
     private void recordOutcome(PendingMessage message, PendingMessage ended) {
-        if (message.isInLog()) {
+        if (message.isPayloadInLog()) {
             updateStatus(message, row -> row.recordOutcome(ended));
             return;
         }
         put(ended);
-        writes.delete(keyInIndex(message));
+        writes.delete(indexKeyOf(message));
         writes.put(
                 PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, ended.expiryMillis(), message.ticket()),
                 new byte[0]);
-        count(message.topicId(), message.logIndex(), -1, -message.bytes().remaining());
+        addToTotals(message.topicId(), message.logIndex(), -1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
             // Tell the leader when the record of this cancellation expires, so that the leader deletes the record then.
             // If the transaction was open for over a day, the record has already expired.
@@ -340,7 +342,7 @@ public final class PendingMessageTable implements CommandApplier {
         PendingEntryRow row = entries.mutableRow(message.logIndex());
         long bytesBefore = row.pendingBytes();
         update.accept(row);
-        count(message.topicId(), message.logIndex(), -1, row.pendingBytes() - bytesBefore);
+        addToTotals(message.topicId(), message.logIndex(), -1, row.pendingBytes() - bytesBefore);
     }
 
     /**
@@ -353,7 +355,7 @@ public final class PendingMessageTable implements CommandApplier {
         if (totals.messages == 0) {
             return wantedIndex;
         }
-        return entries.firstPending(trimmedIndex + 1, wantedIndex + 1).orElse(wantedIndex + 1) - 1;
+        return entries.firstPendingLogIndex(trimmedIndex + 1, wantedIndex + 1).orElse(wantedIndex + 1) - 1;
     }
 
     @Override
@@ -362,14 +364,14 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         lastEntryMillis = entryTimeMillis;
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.WITHDRAW) {
             return cancel(CancelPendingMessage.decode(payload), entryTimeMillis);
         }
         if (kind == Command.Kind.LOST) {
-            cancelLost(MarkLost.decode(payload), entry.index());
+            cancelLostMessages(MarkLost.decode(payload), entry.index());
         } else if (kind == Command.Kind.KEEP) {
             CopyPendingToStore command = CopyPendingToStore.decode(payload);
             command.messages().forEach(this::copyToStore);
@@ -377,21 +379,24 @@ public final class PendingMessageTable implements CommandApplier {
         } else {
             ExpirePendingOutcomes.decode(payload)
                     .tickets()
-                    .forEach(ticket -> current(ticket).ifPresent(message -> deleteIfExpired(message, entryTimeMillis)));
+                    .forEach(ticket -> findIncludingUnwritten(ticket)
+                            .ifPresent(message -> deleteIfExpired(message, entryTimeMillis)));
         }
         return NO_RESULT;
     }
 
-    private void cancelLost(MarkLost lost, long entryIndex) {
+    private void cancelLostMessages(MarkLost lost, long entryIndex) {
         if (lost.lastIndex() >= entryIndex) {
             throw new IllegalStateException("the entry was lost in a damaged backup, so this replica needs a snapshot:"
                     + " start it with an empty data directory");
         }
         for (long index = lost.firstIndex(); index <= lost.lastIndex() && totals.messages > 0; index++) {
-            int count = entries.current(index).map(PendingEntryRow::count).orElse(0);
+            int count = entries.findIncludingUnwritten(index)
+                    .map(PendingEntryRow::count)
+                    .orElse(0);
             for (int ordinal = 0; ordinal < count; ordinal++) {
-                current(PendingMessage.ticket(index, ordinal))
-                        .filter(PendingMessage::isInLog)
+                findIncludingUnwritten(PendingMessage.ticket(index, ordinal))
+                        .filter(PendingMessage::isPayloadInLog)
                         .ifPresent(message ->
                                 recordOutcome(message, message.withOutcome(State.WITHDRAWN, message.dueMillis())));
             }
@@ -407,13 +412,17 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     private void copyToStore(CopyPendingToStore.Message kept) {
-        current(kept.ticket()).filter(PendingMessage::isInLog).ifPresent(message -> {
-            // The message moves from the row that it shares with others to a row of its own. Add the new row first, so
-            // that the count of waiting messages never drops to 0 in between. A concurrent reader that sees 0 would
-            // skip its scan.
-            add(message.withPayload(kept.tagHash(), kept.bytes()));
-            updateStatus(message, row -> row.untrack(message.ordinal()));
-        });
+        findIncludingUnwritten(kept.ticket())
+                .filter(PendingMessage::isPayloadInLog)
+                .ifPresent(message -> {
+                    // The message moves from the row that it shares with others to a row of its own. Add the new row
+                    // first, so
+                    // that the count of waiting messages never drops to 0 in between. A concurrent reader that sees 0
+                    // would
+                    // skip its scan.
+                    add(message.withPayload(kept.tagHash(), kept.bytes()));
+                    updateStatus(message, row -> row.untrack(message.ordinal()));
+                });
     }
 
     /**
@@ -421,7 +430,7 @@ public final class PendingMessageTable implements CommandApplier {
      * If the messages of a log entry share one row, their records are deleted together when the last one expires.
      */
     private boolean deleteIfExpired(PendingMessage message, long entryTimeMillis) {
-        Optional<PendingEntryRow> row = entries.current(message.logIndex())
+        Optional<PendingEntryRow> row = entries.findIncludingUnwritten(message.logIndex())
                 .filter(found -> found.find(message.ordinal()).isPresent());
         boolean expired = row.isPresent()
                 ? row.get().isExpired(entryTimeMillis)
@@ -435,7 +444,7 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     private CancelResult cancel(CancelPendingMessage command, long entryTimeMillis) {
-        Optional<PendingMessage> found = current(command.ticket());
+        Optional<PendingMessage> found = findIncludingUnwritten(command.ticket());
         if (found.isEmpty()) {
             return CancelResult.GONE;
         }
@@ -453,8 +462,8 @@ public final class PendingMessageTable implements CommandApplier {
         return CancelResult.DONE;
     }
 
-    private Optional<PendingMessage> current(long ticket) {
-        return findInEntryRow(entries.current(PendingMessage.logIndexOf(ticket)), ticket)
+    private Optional<PendingMessage> findIncludingUnwritten(long ticket) {
+        return findInEntryRow(entries.findIncludingUnwritten(PendingMessage.logIndexOf(ticket)), ticket)
                 .or(() -> {
                     Optional<PendingMessage> known = dirtyMessages.get(ticket);
                     return known == null ? findInMessageRow(ticket) : known;
@@ -473,28 +482,28 @@ public final class PendingMessageTable implements CommandApplier {
     }
 
     private void trackDueTime(long millis) {
-        earliestMillis = Math.min(earliestMillis, millis);
+        earliestDueMillis = Math.min(earliestDueMillis, millis);
     }
 
     private void startTopicTotals(long logIndex) {
         if (features.isOn(Feature.PENDING_BY_TOPIC)) {
-            topicTotals.startAt(logIndex);
+            topicTotals.startCountingAt(logIndex);
         }
     }
 
-    private void count(int topicId, long logIndex, int messages, long bytes) {
+    private void addToTotals(int topicId, long logIndex, int messages, long bytes) {
         totals = totals.plus(messages, bytes);
         topicTotals.add(topicId, logIndex, messages, bytes);
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         boolean changedRows = !writes.isEmpty();
         writes.drainTo(batch);
-        entries.index(batch, lastEntryMillis, this::trackDueTime);
+        entries.writeChanges(batch, lastEntryMillis, this::trackDueTime);
         if (changedRows || entries.isChanged()) {
-            batch.put(META, PendingMessageKeys.totals(), totals.encode());
-            topicTotals.index(batch);
+            batch.put(META, PendingMessageKeys.totalsKey(), totals.encode());
+            topicTotals.writeChanges(batch);
         }
     }
 
@@ -502,17 +511,17 @@ public final class PendingMessageTable implements CommandApplier {
     public void publishChanges() {
         entries.publishChanges();
         dirtyMessages.clear();
-        if (earliestMillis != Long.MAX_VALUE) {
-            long earliest = earliestMillis;
-            earliestMillis = Long.MAX_VALUE;
+        if (earliestDueMillis != Long.MAX_VALUE) {
+            long earliest = earliestDueMillis;
+            earliestDueMillis = Long.MAX_VALUE;
             listeners.forEach(listener -> listener.accept(earliest));
         }
     }
 
     /** Returns the key under which a message with its own row is indexed by time. */
-    private static byte[] keyInIndex(PendingMessage message) {
+    private static byte[] indexKeyOf(PendingMessage message) {
         return PendingMessageKeys.indexKey(
-                message.state() == State.HALF ? PendingMessageKeys.HALF_INDEX : PendingMessageKeys.TIME_INDEX,
+                message.state() == State.HALF ? PendingMessageKeys.HALF_MESSAGE_INDEX : PendingMessageKeys.TIME_INDEX,
                 message.dueMillis(),
                 message.ticket());
     }

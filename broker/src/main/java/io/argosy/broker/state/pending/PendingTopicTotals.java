@@ -13,14 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The totals of each topic's pending messages. Messages from before feature level 17 are left out, because finding their
- * topics would mean reading all of them. The applier thread writes; any thread may read {@link #view}.
+ * topics would mean reading all of them. The applier thread writes; any thread may read {@link #totalsByTopicId}.
  */
 final class PendingTopicTotals {
 
     private static final long NOT_STARTED = Long.MAX_VALUE;
 
     /** Topic IDs start at 1, which leaves this key for {@link #firstIndex}. */
-    private static final byte[] FIRST_INDEX_KEY = PendingMessageKeys.totalsOf(0);
+    private static final byte[] FIRST_INDEX_KEY = PendingMessageKeys.totalsKeyOf(0);
 
     private final Map<Integer, Totals> byTopic = new ConcurrentHashMap<>();
     private final Set<Integer> dirtyTopicIds = new HashSet<>();
@@ -37,18 +37,18 @@ final class PendingTopicTotals {
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(NOT_STARTED);
         writtenFirstIndex = firstIndex;
-        store.scan(META, PendingMessageKeys.totalsOf(1), PendingMessageKeys.totalsOf(-1), (key, value) -> {
+        store.scan(META, PendingMessageKeys.totalsKeyOf(1), PendingMessageKeys.totalsKeyOf(-1), (key, value) -> {
             byTopic.put(ByteBuffer.wrap(key).getInt(1), Totals.decode(value));
             return true;
         });
     }
 
-    Map<Integer, Totals> view() {
+    Map<Integer, Totals> totalsByTopicId() {
         return Collections.unmodifiableMap(byTopic);
     }
 
     /** Counts the messages of this log entry and of all later ones. */
-    void startAt(long logIndex) {
+    void startCountingAt(long logIndex) {
         firstIndex = Math.min(firstIndex, logIndex);
     }
 
@@ -65,7 +65,7 @@ final class PendingTopicTotals {
         }
     }
 
-    void index(StateStore.Batch batch) {
+    void writeChanges(StateStore.Batch batch) {
         if (firstIndex != writtenFirstIndex) {
             writtenFirstIndex = firstIndex;
             batch.put(
@@ -76,9 +76,9 @@ final class PendingTopicTotals {
         for (int topicId : dirtyTopicIds) {
             Totals totals = byTopic.get(topicId);
             if (totals == null) {
-                batch.delete(META, PendingMessageKeys.totalsOf(topicId));
+                batch.delete(META, PendingMessageKeys.totalsKeyOf(topicId));
             } else {
-                batch.put(META, PendingMessageKeys.totalsOf(topicId), totals.encode());
+                batch.put(META, PendingMessageKeys.totalsKeyOf(topicId), totals.encode());
             }
         }
         dirtyTopicIds.clear();

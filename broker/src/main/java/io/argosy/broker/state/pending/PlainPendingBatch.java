@@ -15,16 +15,16 @@ final class PlainPendingBatch implements PendingMessageBatch {
     private final PublishBatch batch;
     private final ByteBuffer payload;
     /** The byte position at which each message starts, followed by the position at which the last message ends. */
-    private final int[] positions;
+    private final int[] messagePositions;
 
     PlainPendingBatch(StorePendingMessages command) {
         this.command = command;
         batch = command.messages();
         payload = batch.encode();
-        positions = new int[batch.count() + 1];
-        positions[0] = batch.messagesPosition();
+        messagePositions = new int[batch.count() + 1];
+        messagePositions[0] = batch.messagesPosition();
         for (int i = 0; i < batch.count(); i++) {
-            positions[i + 1] = positions[i] + batch.messageLength(i);
+            messagePositions[i + 1] = messagePositions[i] + batch.messageLength(i);
         }
     }
 
@@ -50,7 +50,7 @@ final class PlainPendingBatch implements PendingMessageBatch {
 
     @Override
     public int sizeBytes() {
-        return positions[count()] - positions[0];
+        return messagePositions[count()] - messagePositions[0];
     }
 
     @Override
@@ -65,6 +65,6 @@ final class PlainPendingBatch implements PendingMessageBatch {
 
     @Override
     public ByteBuffer message(int ordinal) {
-        return payload.slice(positions[ordinal], batch.messageLength(ordinal));
+        return payload.slice(messagePositions[ordinal], batch.messageLength(ordinal));
     }
 }

@@ -27,25 +27,25 @@ public record TicketNumbering(List<Skip> skips) {
      * them.
      *
      * @param afterIndex the last log index that was restored
-     * @param indexes the number of indexes that are skipped
+     * @param skippedIndexCount the number of indexes that are skipped
      */
-    public record Skip(long afterIndex, long indexes) {}
+    public record Skip(long afterIndex, long skippedIndexCount) {}
 
     public TicketNumbering {
         skips = List.copyOf(skips);
     }
 
-    public TicketNumbering with(Skip skip) {
+    public TicketNumbering withSkip(Skip skip) {
         List<Skip> more = new ArrayList<>(skips);
         more.add(skip);
         return new TicketNumbering(more);
     }
 
     /** Converts the stored ID (ticket) of a delayed or transactional message into the ID that clients see. */
-    public long toClient(long ticket) {
+    public long toClientTicket(long ticket) {
         long shift = 0;
         for (Skip skip : skips) {
-            shift += PendingMessage.logIndexOf(ticket) > skip.afterIndex ? skip.indexes : 0;
+            shift += PendingMessage.logIndexOf(ticket) > skip.afterIndex ? skip.skippedIndexCount : 0;
         }
         return ticket + PendingMessage.ticket(shift, 0);
     }
@@ -54,17 +54,17 @@ public record TicketNumbering(List<Skip> skips) {
      * Converts the ID (ticket) by which a client knows a delayed or transactional message into the stored ID. Returns
      * empty if a restore from a backup has discarded the log entry that the ID refers to.
      */
-    public OptionalLong fromClient(long clientTicket) {
+    public OptionalLong fromClientTicket(long clientTicket) {
         long ticket = clientTicket;
         for (Skip skip : skips) {
             long index = PendingMessage.logIndexOf(ticket);
             if (index <= skip.afterIndex) {
                 break;
             }
-            if (index <= skip.afterIndex + skip.indexes) {
+            if (index <= skip.afterIndex + skip.skippedIndexCount) {
                 return OptionalLong.empty();
             }
-            ticket -= PendingMessage.ticket(skip.indexes, 0);
+            ticket -= PendingMessage.ticket(skip.skippedIndexCount, 0);
         }
         return OptionalLong.of(ticket);
     }

@@ -46,10 +46,10 @@ public final class CompactBatchApplier implements CommandApplier {
      * How long a producer's latest batch is remembered for deduplication, measured by the timestamps of log entries.
      * This exceeds the retry period of any producer.
      */
-    public static final long WINDOW_MILLIS = 600_000;
+    public static final long DEDUP_WINDOW_MILLIS = 600_000;
 
     /** The maximum number of producer and queue pairs remembered for deduplication; about 70 bytes each. */
-    static final int ROWS_MAX = 1_000_000;
+    static final int SEQUENCE_ROWS_MAX = 1_000_000;
 
     /**
      * The maximum number of multi-queue log entries whose batches are remembered for deduplication; about 85 bytes
@@ -84,8 +84,8 @@ public final class CompactBatchApplier implements CommandApplier {
         this.queues = queues;
         this.features = features;
         topics.onRestore((topicId, renamed, entryTimeMillis) -> onTopicRestored(topicId, renamed));
-        this.producers =
-                new ProducerSequenceStore(store, new ProducerSequenceTable(WINDOW_MILLIS, ROWS_MAX), ENTRY_ROWS_MAX);
+        this.producers = new ProducerSequenceStore(
+                store, new ProducerSequenceTable(DEDUP_WINDOW_MILLIS, SEQUENCE_ROWS_MAX), ENTRY_ROWS_MAX);
     }
 
     @Override
@@ -104,13 +104,13 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
         int entryBytes = EntryShares.entryBytes(entry, features);
         if (kind == Kind.RELEASE_COMPACT) {
             return enqueuePendingBatch(entry.index(), entryBytes, ReleasePendingBatch.decode(payload), entryTimeMillis);
         }
-        producers.evictOld(entryTimeMillis);
+        producers.evictOldRows(entryTimeMillis);
         if (kind == Kind.PUBLISH_MULTI) {
             return storeAll(
                     entry.index(), entryBytes, PublishMultiQueue.decode(payload).batches(), entryTimeMillis);
@@ -130,14 +130,14 @@ public final class CompactBatchApplier implements CommandApplier {
             long logIndex, int entryBytes, ReleasePendingBatch release, long entryTimeMillis) {
         CompactBatch batch = release.batch();
         Optional<TopicView> topic =
-                topics.topicOrDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+                topics.topicIncludingDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         TagHashes tags = tagHashes(batch);
         int waited = 0;
         int first = 0;
         for (int i = 0; i <= batch.count(); i++) {
             if (i == batch.count() || !pending.markEnqueued(release.firstTicket() + i, entryTimeMillis)) {
                 if (topic.isPresent() && i > first) {
-                    int sizeBytes = EntryShares.ofMessages(entryBytes, batch, i - first);
+                    int sizeBytes = EntryShares.bytesAttributedToMessages(entryBytes, batch, i - first);
                     queues.append(
                             topic.get(),
                             batch.queueId(),
@@ -163,7 +163,7 @@ public final class CompactBatchApplier implements CommandApplier {
         if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasMessageGroups())) {
             return new PublishOutcome.NoSuchQueue();
         }
-        int row = rowOf(batch);
+        int row = sequenceRowOf(batch);
         if (isDuplicate(batch, row)) {
             queues.countUnindexedEntry(batch.topicId(), logIndex, entryBytes);
             return duplicateOutcome(batch, row);
@@ -171,7 +171,7 @@ public final class CompactBatchApplier implements CommandApplier {
         long base = hold.isPresent()
                 ? storePending(logIndex, entryBytes, hold.get(), entryTimeMillis)
                 : append(topic.get(), logIndex, entryBytes, batch, entryTimeMillis);
-        if (batch.producer() != 0) {
+        if (batch.producerId() != 0) {
             long idCounter = features.isOn(Feature.DEDUPLICATION_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
             producers.recordBatch(logIndex, batch, idCounter, base, entryTimeMillis);
         }
@@ -189,18 +189,19 @@ public final class CompactBatchApplier implements CommandApplier {
             int sizeBytes = entryBytes == 0 ? 0 : batch.sizeBytes() + overheadBytes;
             outcomes.add(
                     topic.isPresent() && topic.get().hasQueue(batch.queueId())
-                            ? storePart(topic.get(), logIndex, sizeBytes, batch, firstOrdinal, entryTimeMillis)
+                            ? storeMultiQueuePart(
+                                    topic.get(), logIndex, sizeBytes, batch, firstOrdinal, entryTimeMillis)
                             : new PublishOutcome.NoSuchQueue());
             firstOrdinal += batch.count();
         }
-        queues.endEntry(topicId, logIndex);
-        producers.endEntry(logIndex, entryTimeMillis);
+        queues.finishLogEntry(topicId, logIndex);
+        producers.finishLogEntry(logIndex, entryTimeMillis);
         return new MultiQueuePublishOutcome(outcomes);
     }
 
-    private PublishOutcome storePart(
+    private PublishOutcome storeMultiQueuePart(
             TopicView topic, long logIndex, int sizeBytes, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
-        int row = rowOf(batch);
+        int row = sequenceRowOf(batch);
         if (isDuplicate(batch, row)) {
             queues.countUnindexedEntry(topic.topicId(), logIndex, sizeBytes);
             return duplicateOutcome(batch, row);
@@ -208,9 +209,9 @@ public final class CompactBatchApplier implements CommandApplier {
         stored.add(batch.count(), batch.sizeBytes());
         TagHashes inBatch = tagHashes(batch);
         TagHashes inEntry = batch.hasAttributes() ? ordinal -> inBatch.tagHash(ordinal - firstOrdinal) : inBatch;
-        long base = queues.appendPart(
+        long base = queues.appendMultiQueuePart(
                 topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, sizeBytes);
-        if (batch.producer() != 0) {
+        if (batch.producerId() != 0) {
             producers.recordMultiQueueBatch(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
         }
         return new PublishOutcome.Stored(base);
@@ -220,14 +221,14 @@ public final class CompactBatchApplier implements CommandApplier {
      * Returns the row of the deduplication table that holds the latest batch of this batch's producer and queue;
      * negative if there is none.
      */
-    private int rowOf(CompactBatch batch) {
-        return batch.producer() == 0
+    private int sequenceRowOf(CompactBatch batch) {
+        return batch.producerId() == 0
                 ? -1
-                : producers.sequences().find(batch.producer(), batch.topicId(), batch.queueId());
+                : producers.sequences().find(batch.producerId(), batch.topicId(), batch.queueId());
     }
 
     private boolean isDuplicate(CompactBatch batch, int row) {
-        return row >= 0 && batch.sequence() <= producers.sequences().sequence(row) && !hasNewerIds(batch, row);
+        return row >= 0 && batch.sequence() <= producers.sequences().sequence(row) && !hasNewerMessageIds(batch, row);
     }
 
     private PublishOutcome duplicateOutcome(CompactBatch batch, int row) {
@@ -240,9 +241,9 @@ public final class CompactBatchApplier implements CommandApplier {
      * Returns whether the batch's message ids are newer than all ids recorded for its producer and queue, in which case
      * it cannot be a duplicate. The comparison allows the counter in the ids to wrap around.
      */
-    private boolean hasNewerIds(CompactBatch batch, int row) {
-        long known = producers.sequences().idCounter(row);
-        return known != ID_UNKNOWN && batch.idCounter() - (int) known > 0;
+    private boolean hasNewerMessageIds(CompactBatch batch, int row) {
+        long known = producers.sequences().messageIdCounter(row);
+        return known != ID_UNKNOWN && batch.messageIdCounter() - (int) known > 0;
     }
 
     private long storePending(long logIndex, int entryBytes, StorePendingBatch command, long entryTimeMillis) {
@@ -258,7 +259,7 @@ public final class CompactBatchApplier implements CommandApplier {
     private long append(TopicView topic, long logIndex, int entryBytes, CompactBatch batch, long entryTimeMillis) {
         TagHashes groups = batch.hasMessageGroups() ? hashes(batch, ProtoMessageValidator::groupHash) : TagHashes.NONE;
         for (int i = 0; batch.hasMessageGroups() && i < batch.count(); i++) {
-            if (!topic.isFifo() || topic.queueOfGroup(groups.tagHash(i)) != batch.queueId()) {
+            if (!topic.isFifo() || topic.queueOfMessageGroup(groups.tagHash(i)) != batch.queueId()) {
                 return WRONG_QUEUE_OFFSET;
             }
         }
@@ -287,10 +288,11 @@ public final class CompactBatchApplier implements CommandApplier {
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
-            if (cursor.systemLength() == 0) {
+            if (cursor.systemPropertiesLength() == 0) {
                 continue;
             }
-            if (!validator.scanAttributes(bytes, 0, 0, cursor.systemPosition(), cursor.systemLength())) {
+            if (!validator.scanAttributes(
+                    bytes, 0, 0, cursor.systemPropertiesPosition(), cursor.systemPropertiesLength())) {
                 throw new IllegalStateException("stored attributes are corrupt: " + validator.problem());
             }
             hashes[cursor.ordinal()] = hash.applyAsInt(validator);
@@ -305,8 +307,8 @@ public final class CompactBatchApplier implements CommandApplier {
      */
     private int newestId(CompactBatch batch, int row) {
         ProducerSequenceTable sequences = producers.sequences();
-        boolean older = row >= 0 && sequences.idCounter(row) != ID_UNKNOWN && !hasNewerIds(batch, row);
-        return older ? (int) sequences.idCounter(row) : batch.idCounter();
+        boolean older = row >= 0 && sequences.messageIdCounter(row) != ID_UNKNOWN && !hasNewerMessageIds(batch, row);
+        return older ? (int) sequences.messageIdCounter(row) : batch.messageIdCounter();
     }
 
     /**
@@ -317,14 +319,14 @@ public final class CompactBatchApplier implements CommandApplier {
     private void onTopicRestored(int topicId, boolean renamed) {
         ProducerSequenceTable sequences = producers.sequences();
         for (int row : sequences.rowsOf(topicId)) {
-            if (renamed || sequences.idCounter(row) == ID_UNKNOWN) {
+            if (renamed || sequences.messageIdCounter(row) == ID_UNKNOWN) {
                 producers.evict(row);
             }
         }
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         producers.writeTo(batch);
     }
 }

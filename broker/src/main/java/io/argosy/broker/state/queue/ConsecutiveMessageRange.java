@@ -31,11 +31,11 @@ import java.nio.ByteOrder;
 public final class ConsecutiveMessageRange {
 
     private static final byte VERSION = 1;
-    private static final byte VERSION_GROUPS = 2;
-    private static final byte VERSION_MULTI = 3;
+    private static final byte VERSION_WITH_GROUP_HASHES = 2;
+    private static final byte VERSION_MULTI_QUEUE = 3;
     private static final int VERSION_MASK = 0x0f;
-    private static final int HAS_SIZE = 0x10;
-    private static final int HAS_BYTES_BEFORE = 0x20;
+    private static final int HAS_SIZE_FLAG = 0x10;
+    private static final int HAS_BYTES_BEFORE_FLAG = 0x20;
     private static final int TAGS_POSITION = 22;
 
     // Unlike a ByteBuffer, these views allocate nothing. After a trim, ranges of every queue are decoded.
@@ -45,14 +45,14 @@ public final class ConsecutiveMessageRange {
 
     private final long baseOffset;
     private final long baseBytes;
-    private final byte[] value;
+    private final byte[] encodedRow;
     private final int skippedCount;
     private final int count;
 
-    private ConsecutiveMessageRange(long baseOffset, long baseBytes, byte[] value, int skippedCount, int count) {
+    private ConsecutiveMessageRange(long baseOffset, long baseBytes, byte[] encodedRow, int skippedCount, int count) {
         this.baseOffset = baseOffset;
         this.baseBytes = baseBytes;
-        this.value = value;
+        this.encodedRow = encodedRow;
         this.skippedCount = skippedCount;
         this.count = count;
     }
@@ -75,12 +75,12 @@ public final class ConsecutiveMessageRange {
         int tagForm = hashEncoding(firstOrdinal, count, tags);
         int groupForm = hashEncoding(firstOrdinal, count, groups);
         int sizeWidth = sizeBytes == 0 ? 0 : sizeBytes <= Short.MAX_VALUE ? Short.BYTES : Integer.BYTES;
-        int flags = (sizeBytes == 0 ? 0 : HAS_SIZE) | (bytesBefore == 0 ? 0 : HAS_BYTES_BEFORE);
+        int flags = (sizeBytes == 0 ? 0 : HAS_SIZE_FLAG) | (bytesBefore == 0 ? 0 : HAS_BYTES_BEFORE_FLAG);
         ByteBuffer target = ByteBuffer.allocate(TAGS_POSITION
                 + 4 * (hashCount(tagForm, count) + hashCount(groupForm, count))
                 + sizeWidth
                 + (bytesBefore == 0 ? 0 : Long.BYTES));
-        target.put((byte) (flags | (groupForm == 0 ? VERSION : VERSION_GROUPS)))
+        target.put((byte) (flags | (groupForm == 0 ? VERSION : VERSION_WITH_GROUP_HASHES)))
                 .put((byte) (tagForm | groupForm << 4))
                 .putLong(logIndex)
                 .putShort((short) firstOrdinal)
@@ -107,14 +107,14 @@ public final class ConsecutiveMessageRange {
      * Encodes the range for one batch of a log entry that holds batches for several queues. To begin a row, the range
      * needs {@link #withBytesBefore}.
      */
-    static byte[] encodePart(
+    static byte[] encodeMultiQueuePart(
             long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags, int sizeBytes) {
         byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE, sizeBytes, 0);
-        value[0] = (byte) ((value[0] & ~VERSION_MASK) | VERSION_MULTI);
+        value[0] = (byte) ((value[0] & ~VERSION_MASK) | VERSION_MULTI_QUEUE);
         return value;
     }
 
-    /** Returns a result of {@link #encodePart} in the form that begins a row. */
+    /** Returns a result of {@link #encodeMultiQueuePart} in the form that begins a row. */
     static byte[] withBytesBefore(byte[] part, long bytesBefore) {
         if (bytesBefore == 0) {
             return part;
@@ -122,7 +122,7 @@ public final class ConsecutiveMessageRange {
         return ByteBuffer.allocate(part.length + Long.BYTES)
                 .put(part)
                 .putLong(bytesBefore)
-                .put(0, (byte) (part[0] | HAS_BYTES_BEFORE))
+                .put(0, (byte) (part[0] | HAS_BYTES_BEFORE_FLAG))
                 .array();
     }
 
@@ -130,10 +130,10 @@ public final class ConsecutiveMessageRange {
     static int encodedBytes(byte[] bytes, int position) {
         requireRangeAt(bytes, position);
         int length = hashesEnd(bytes, position);
-        if ((bytes[position] & HAS_SIZE) != 0) {
+        if ((bytes[position] & HAS_SIZE_FLAG) != 0) {
             length += bytes[position + length] < 0 ? Integer.BYTES : Short.BYTES;
         }
-        return length + ((bytes[position] & HAS_BYTES_BEFORE) == 0 ? 0 : Long.BYTES);
+        return length + ((bytes[position] & HAS_BYTES_BEFORE_FLAG) == 0 ? 0 : Long.BYTES);
     }
 
     /** Returns the length of the encoded range at the given position, up to the end of its hashes. */
@@ -144,8 +144,10 @@ public final class ConsecutiveMessageRange {
     }
 
     private static void requireRangeAt(byte[] bytes, int position) {
-        int version = bytes.length - position < TAGS_POSITION ? 0 : bytes[position] & ~(HAS_SIZE | HAS_BYTES_BEFORE);
-        if (version < VERSION || version > VERSION_MULTI) {
+        int version = bytes.length - position < TAGS_POSITION
+                ? 0
+                : bytes[position] & ~(HAS_SIZE_FLAG | HAS_BYTES_BEFORE_FLAG);
+        if (version < VERSION || version > VERSION_MULTI_QUEUE) {
             throw new IllegalStateException("queue index value of " + bytes.length + " bytes is not of version 1 to 3");
         }
     }
@@ -174,24 +176,24 @@ public final class ConsecutiveMessageRange {
      */
     static ConsecutiveMessageRange decode(long baseOffset, long previousEndBytes, byte[] value) {
         requireRangeAt(value, 0);
-        long baseBytes = (value[0] & HAS_BYTES_BEFORE) == 0
+        long baseBytes = (value[0] & HAS_BYTES_BEFORE_FLAG) == 0
                 ? previousEndBytes
                 : (long) LONG.get(value, value.length - Long.BYTES);
         return new ConsecutiveMessageRange(baseOffset, baseBytes, value, 0, (char) CHAR.get(value, 12));
     }
 
     public long logIndex() {
-        return (long) LONG.get(value, 2);
+        return (long) LONG.get(encodedRow, 2);
     }
 
     /** Returns whether the log entry that holds these messages also holds batches for other queues. */
     public boolean isMultiQueue() {
-        return (value[0] & VERSION_MASK) == VERSION_MULTI;
+        return (encodedRow[0] & VERSION_MASK) == VERSION_MULTI_QUEUE;
     }
 
     /** Returns the zero-based position of this range's first message among all messages of its log entry. */
     public int firstOrdinal() {
-        return (char) CHAR.get(value, 10) + skippedCount;
+        return (char) CHAR.get(encodedRow, 10) + skippedCount;
     }
 
     public int count() {
@@ -210,7 +212,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns whether the size of these messages is known, which it is if they were stored at feature level 16. */
     public boolean hasSize() {
-        return (value[0] & HAS_SIZE) != 0;
+        return (encodedRow[0] & HAS_SIZE_FLAG) != 0;
     }
 
     /** Returns the bytes of log that these messages take. */
@@ -233,36 +235,36 @@ public final class ConsecutiveMessageRange {
         if (!hasSize()) {
             return baseBytes;
         }
-        int position = hashesEnd(value, 0);
-        long size = value[position] < 0
-                ? (int) INT.get(value, position) & Integer.MAX_VALUE
-                : (char) CHAR.get(value, position);
-        return baseBytes + size * messages / (char) CHAR.get(value, 12);
+        int position = hashesEnd(encodedRow, 0);
+        long size = encodedRow[position] < 0
+                ? (int) INT.get(encodedRow, position) & Integer.MAX_VALUE
+                : (char) CHAR.get(encodedRow, position);
+        return baseBytes + size * messages / (char) CHAR.get(encodedRow, 12);
     }
 
     /** Returns the timestamp of the log entry that holds these messages, which is also their store time. */
     public long timestampMillis() {
-        return (long) LONG.get(value, 14);
+        return (long) LONG.get(encodedRow, 14);
     }
 
     /** Returns the tag hash ({@code BytesHash#ofTag}) of the i-th message in this range, or 0 if it has no tag. */
     public int tagHash(int i) {
-        return hash(value[1] & 0xf, TAGS_POSITION, i);
+        return hash(encodedRow[1] & 0xf, TAGS_POSITION, i);
     }
 
     /**
      * Returns the hash of the FIFO message group (ordering key) of the i-th message in this range, or 0 if it has none.
      */
     public int groupHash(int i) {
-        int tags = hashCount(value[1] & 0xf, (char) CHAR.get(value, 12));
-        return hash(value[1] >> 4, TAGS_POSITION + 4 * tags, i);
+        int tags = hashCount(encodedRow[1] & 0xf, (char) CHAR.get(encodedRow, 12));
+        return hash(encodedRow[1] >> 4, TAGS_POSITION + 4 * tags, i);
     }
 
     private int hash(int form, int position, int i) {
         return switch (form) {
             case 0 -> 0;
-            case 1 -> (int) INT.get(value, position);
-            default -> (int) INT.get(value, position + 4 * (skippedCount + i));
+            case 1 -> (int) INT.get(encodedRow, position);
+            default -> (int) INT.get(encodedRow, position + 4 * (skippedCount + i));
         };
     }
 
@@ -273,7 +275,8 @@ public final class ConsecutiveMessageRange {
         if (from >= to) {
             throw new IllegalArgumentException("nothing of " + this + " between " + fromOffset + " and " + toOffset);
         }
-        return new ConsecutiveMessageRange(baseOffset, baseBytes, value, (int) (from - baseOffset), (int) (to - from));
+        return new ConsecutiveMessageRange(
+                baseOffset, baseBytes, encodedRow, (int) (from - baseOffset), (int) (to - from));
     }
 
     @Override

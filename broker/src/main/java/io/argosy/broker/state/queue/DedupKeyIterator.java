@@ -49,8 +49,8 @@ final class DedupKeyIterator {
         int first = 0;
         int position = batch.messagesPosition();
         for (QueueTarget target : places) {
-            all.add(new DedupKeyIterator(batch, target.topicId(), first, target.count(), position));
-            for (int left = target.count(); left > 0; left--) {
+            all.add(new DedupKeyIterator(batch, target.topicId(), first, target.messageCount(), position));
+            for (int left = target.messageCount(); left > 0; left--) {
                 position += batch.messageLength(first++);
             }
         }

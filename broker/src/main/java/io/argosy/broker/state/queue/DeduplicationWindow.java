@@ -14,14 +14,14 @@ import java.util.Arrays;
 final class DeduplicationWindow {
 
     private static final int CHUNK_BITS = 10;
-    private static final int CHUNK_RECORDS = 1 << CHUNK_BITS;
-    private static final int TABLE_MIN = 1 << 8;
+    private static final int RECORDS_PER_CHUNK = 1 << CHUNK_BITS;
+    private static final int HASH_TABLE_SIZE_MIN = 1 << 8;
 
     /**
      * The bit mask at which the sequence numbers of remembered message ids wrap around. A hash table slot stores such a
      * number plus one, because 0 marks a free slot. The mask keeps that sum from overflowing to 0.
      */
-    private static final int NUMBER_MASK = 0x7fff_ffff;
+    private static final int RECORD_NUMBER_MASK = 0x7fff_ffff;
 
     private static final Chunk NO_CHUNK = new Chunk(0);
 
@@ -30,15 +30,15 @@ final class DeduplicationWindow {
 
     // A ring of fixed-size chunks that store the message id records. Record n is in chunks[(n >>> CHUNK_BITS) &
     // (chunks.length - 1)].
-    private Chunk[] chunks = emptyDirectory(16);
+    private Chunk[] chunks = emptyChunkDirectory(16);
     private int firstRecord;
     private int recordCount;
 
-    private final EntryMarks entries = new EntryMarks();
-    private long messages;
+    private final LogEntryRing entries = new LogEntryRing();
+    private long totalMessageCount;
     private long evictedEntries;
 
-    private int[] table = new int[TABLE_MIN];
+    private int[] hashTable = new int[HASH_TABLE_SIZE_MIN];
 
     private int foundQueueId;
     private long foundOffset;
@@ -65,11 +65,11 @@ final class DeduplicationWindow {
      * {@link #foundOffset} return the original message's location.
      */
     boolean find(long high, long low) {
-        int mask = table.length - 1;
-        for (int slot = (int) low & mask; table[slot] != 0; slot = (slot + 1) & mask) {
-            int record = table[slot] - 1;
+        int mask = hashTable.length - 1;
+        for (int slot = (int) low & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
+            int record = hashTable[slot] - 1;
             Chunk chunk = chunkOf(record);
-            int at = record & (CHUNK_RECORDS - 1);
+            int at = record & (RECORDS_PER_CHUNK - 1);
             if (chunk.hashLow[at] == low && chunk.hashHigh[at] == high) {
                 foundQueueId = chunk.queueId[at];
                 foundOffset = chunk.offset[at];
@@ -88,12 +88,12 @@ final class DeduplicationWindow {
     }
 
     /**
-     * Remembers the hash of a new message id, with the message's queue and offset. Call {@link #endEntry} after adding
+     * Remembers the hash of a new message id, with the message's queue and offset. Call {@link #finishLogEntry} after adding
      * all ids of a log entry.
      */
     void add(long high, long low, int queueId, long offset) {
-        int record = (firstRecord + recordCount) & NUMBER_MASK;
-        int at = record & (CHUNK_RECORDS - 1);
+        int record = (firstRecord + recordCount) & RECORD_NUMBER_MASK;
+        int at = record & (RECORDS_PER_CHUNK - 1);
         if (at == 0) {
             newChunk(record);
         }
@@ -103,8 +103,8 @@ final class DeduplicationWindow {
         chunk.queueId[at] = queueId;
         chunk.offset[at] = offset;
         recordCount++;
-        if (recordCount * 2 > table.length) {
-            rehash(table.length * 2);
+        if (recordCount * 2 > hashTable.length) {
+            rehash(hashTable.length * 2);
         } else {
             addToTable(record, low);
         }
@@ -118,10 +118,10 @@ final class DeduplicationWindow {
      *     depend on which ids were remembered earlier
      * @param added the number of ids added since the previous entry
      */
-    void endEntry(long timeMillis, int messageCount, int added) {
+    void finishLogEntry(long timeMillis, int messageCount, int added) {
         entries.add(timeMillis, messageCount, added);
-        messages += messageCount;
-        while (messages > idsMax) {
+        totalMessageCount += messageCount;
+        while (totalMessageCount > idsMax) {
             evictFirstEntry();
         }
     }
@@ -139,57 +139,57 @@ final class DeduplicationWindow {
     }
 
     private void evictFirstEntry() {
-        messages -= entries.firstMessageCount();
+        totalMessageCount -= entries.firstMessageCount();
         for (int left = entries.firstRecordCount(); left > 0; left--) {
             evictFirstRecord();
         }
         entries.removeFirst();
         evictedEntries++;
-        if (table.length > TABLE_MIN && recordCount * 16 < table.length) {
-            rehash(table.length / 4);
+        if (hashTable.length > HASH_TABLE_SIZE_MIN && recordCount * 16 < hashTable.length) {
+            rehash(hashTable.length / 4);
         }
     }
 
     private void evictFirstRecord() {
         int record = firstRecord;
         Chunk chunk = chunkOf(record);
-        int at = record & (CHUNK_RECORDS - 1);
+        int at = record & (RECORDS_PER_CHUNK - 1);
         removeFromTable(record, chunk.hashLow[at]);
-        firstRecord = (record + 1) & NUMBER_MASK;
+        firstRecord = (record + 1) & RECORD_NUMBER_MASK;
         recordCount--;
-        if (at == CHUNK_RECORDS - 1) {
-            chunks[directorySlot(record)] = NO_CHUNK;
+        if (at == RECORDS_PER_CHUNK - 1) {
+            chunks[chunkDirectorySlot(record)] = NO_CHUNK;
         }
     }
 
     // The following methods manage the chunks that store the message id records.
 
     private Chunk chunkOf(int record) {
-        return chunks[directorySlot(record)];
+        return chunks[chunkDirectorySlot(record)];
     }
 
-    private int directorySlot(int record) {
+    private int chunkDirectorySlot(int record) {
         return (record >>> CHUNK_BITS) & (chunks.length - 1);
     }
 
     private void newChunk(int record) {
-        if (chunks[directorySlot(record)] != NO_CHUNK) {
-            growDirectory();
+        if (chunks[chunkDirectorySlot(record)] != NO_CHUNK) {
+            growChunkDirectory();
         }
-        chunks[directorySlot(record)] = new Chunk(CHUNK_RECORDS);
+        chunks[chunkDirectorySlot(record)] = new Chunk(RECORDS_PER_CHUNK);
     }
 
-    private void growDirectory() {
+    private void growChunkDirectory() {
         Chunk[] old = chunks;
-        chunks = emptyDirectory(old.length * 2);
-        int first = firstRecord & -CHUNK_RECORDS;
+        chunks = emptyChunkDirectory(old.length * 2);
+        int first = firstRecord & -RECORDS_PER_CHUNK;
         for (int i = 0; i < old.length; i++) {
-            int record = (first + i * CHUNK_RECORDS) & NUMBER_MASK;
-            chunks[directorySlot(record)] = old[(record >>> CHUNK_BITS) & (old.length - 1)];
+            int record = (first + i * RECORDS_PER_CHUNK) & RECORD_NUMBER_MASK;
+            chunks[chunkDirectorySlot(record)] = old[(record >>> CHUNK_BITS) & (old.length - 1)];
         }
     }
 
-    private static Chunk[] emptyDirectory(int length) {
+    private static Chunk[] emptyChunkDirectory(int length) {
         Chunk[] directory = new Chunk[length];
         Arrays.fill(directory, NO_CHUNK);
         return directory;
@@ -212,12 +212,12 @@ final class DeduplicationWindow {
     // The following methods manage the hash table, which uses linear probing and is at most half full.
 
     private void addToTable(int record, long low) {
-        int mask = table.length - 1;
+        int mask = hashTable.length - 1;
         int slot = (int) low & mask;
-        while (table[slot] != 0) {
+        while (hashTable[slot] != 0) {
             slot = (slot + 1) & mask;
         }
-        table[slot] = record + 1;
+        hashTable[slot] = record + 1;
     }
 
     /**
@@ -225,27 +225,27 @@ final class DeduplicationWindow {
      * slot, so that lookups still find them.
      */
     private void removeFromTable(int record, long low) {
-        int mask = table.length - 1;
+        int mask = hashTable.length - 1;
         int gap = (int) low & mask;
-        while (table[gap] != record + 1) {
+        while (hashTable[gap] != record + 1) {
             gap = (gap + 1) & mask;
         }
-        for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
-            int other = table[slot] - 1;
-            int home = (int) chunkOf(other).hashLow[other & (CHUNK_RECORDS - 1)] & mask;
+        for (int slot = (gap + 1) & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
+            int other = hashTable[slot] - 1;
+            int home = (int) chunkOf(other).hashLow[other & (RECORDS_PER_CHUNK - 1)] & mask;
             if (((slot - home) & mask) >= ((slot - gap) & mask)) {
-                table[gap] = table[slot];
+                hashTable[gap] = hashTable[slot];
                 gap = slot;
             }
         }
-        table[gap] = 0;
+        hashTable[gap] = 0;
     }
 
     private void rehash(int length) {
-        table = new int[length];
+        hashTable = new int[length];
         for (int i = 0; i < recordCount; i++) {
-            int record = (firstRecord + i) & NUMBER_MASK;
-            addToTable(record, chunkOf(record).hashLow[record & (CHUNK_RECORDS - 1)]);
+            int record = (firstRecord + i) & RECORD_NUMBER_MASK;
+            addToTable(record, chunkOf(record).hashLow[record & (RECORDS_PER_CHUNK - 1)]);
         }
     }
 
@@ -253,13 +253,13 @@ final class DeduplicationWindow {
      * A growable ring buffer with the timestamp, message count and number of remembered ids of each log entry. It lets
      * the ids be evicted one whole entry at a time.
      */
-    private static final class EntryMarks {
+    private static final class LogEntryRing {
 
         private static final int LENGTH_MIN = 16;
 
         private long[] timeMillis = new long[LENGTH_MIN];
-        private int[] messages = new int[LENGTH_MIN];
-        private int[] records = new int[LENGTH_MIN];
+        private int[] messageCounts = new int[LENGTH_MIN];
+        private int[] recordCounts = new int[LENGTH_MIN];
         private int head;
         private int size;
 
@@ -269,8 +269,8 @@ final class DeduplicationWindow {
             }
             int at = (head + size++) & (timeMillis.length - 1);
             timeMillis[at] = time;
-            messages[at] = messageCount;
-            records[at] = recordCount;
+            messageCounts[at] = messageCount;
+            recordCounts[at] = recordCount;
         }
 
         long firstTimeMillis() {
@@ -278,11 +278,11 @@ final class DeduplicationWindow {
         }
 
         int firstMessageCount() {
-            return messages[head];
+            return messageCounts[head];
         }
 
         int firstRecordCount() {
-            return records[head];
+            return recordCounts[head];
         }
 
         void removeFirst() {
@@ -300,12 +300,12 @@ final class DeduplicationWindow {
             for (int i = 0; i < size; i++) {
                 int at = (head + i) & (timeMillis.length - 1);
                 times[i] = timeMillis[at];
-                messageCounts[i] = messages[at];
-                recordCounts[i] = records[at];
+                messageCounts[i] = this.messageCounts[at];
+                recordCounts[i] = this.recordCounts[at];
             }
             timeMillis = times;
-            messages = messageCounts;
-            records = recordCounts;
+            this.messageCounts = messageCounts;
+            this.recordCounts = recordCounts;
             head = 0;
         }
     }

@@ -22,7 +22,7 @@ public final class EntryShares {
     }
 
     /** Returns the size of consecutive messages of the entry's batch, plus an even share of the rest of the entry. */
-    public static int ofMessages(int entryBytes, PublishBatch batch, int first, int count) {
+    public static int bytesAttributedToMessages(int entryBytes, PublishBatch batch, int first, int count) {
         if (entryBytes == 0 || count == batch.count()) {
             return entryBytes;
         }
@@ -35,7 +35,7 @@ public final class EntryShares {
     }
 
     /** Returns an even share of the entry for some messages of its batch, which may be compressed as a whole. */
-    static int ofMessages(int entryBytes, CompactBatch batch, int count) {
+    static int bytesAttributedToMessages(int entryBytes, CompactBatch batch, int count) {
         return entryBytes == 0 ? 0 : (int) Math.max(1, (long) entryBytes * count / batch.count());
     }
 

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ExpiryFloors {
 
-    private static final byte[] PREFIX = "expiry-floor".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_PREFIX = "expiry-floor".getBytes(StandardCharsets.US_ASCII);
 
     private record Floor(long trimMillis, long retainedSinceMillis) {}
 
@@ -29,7 +29,7 @@ final class ExpiryFloors {
     ExpiryFloors(StateStore store) {
         store.scan(Family.META, key(0), key(Integer.MAX_VALUE), (key, value) -> {
             ByteBuffer row = ByteBuffer.wrap(value);
-            byTopicId.put(ByteBuffer.wrap(key).getInt(PREFIX.length), new Floor(row.getLong(), row.getLong()));
+            byTopicId.put(ByteBuffer.wrap(key).getInt(KEY_PREFIX.length), new Floor(row.getLong(), row.getLong()));
             return true;
         });
     }
@@ -69,8 +69,8 @@ final class ExpiryFloors {
     }
 
     private static byte[] key(int topicId) {
-        return ByteBuffer.allocate(PREFIX.length + 4)
-                .put(PREFIX)
+        return ByteBuffer.allocate(KEY_PREFIX.length + 4)
+                .put(KEY_PREFIX)
                 .putInt(topicId)
                 .array();
     }

@@ -47,7 +47,7 @@ public final class MessageEntry {
     private final Kind kind;
     private final Format format;
     /** Returns the batch that the command contains. */
-    private final UnaryOperator<ByteBuffer> unwrap;
+    private final UnaryOperator<ByteBuffer> payloadExtractor;
     /** The log entry whose whole payload is the command. Only the entry can write its bytes without a copy. */
     private final @Nullable LogEntry source;
 
@@ -55,12 +55,12 @@ public final class MessageEntry {
             MessagePayload command,
             Kind kind,
             Format format,
-            UnaryOperator<ByteBuffer> unwrap,
+            UnaryOperator<ByteBuffer> payloadExtractor,
             @Nullable LogEntry source) {
         this.command = command;
         this.kind = kind;
         this.format = format;
-        this.unwrap = unwrap;
+        this.payloadExtractor = payloadExtractor;
         this.source = source;
     }
 
@@ -273,11 +273,11 @@ public final class MessageEntry {
     }
 
     private PublishBatch asPublishBatch() {
-        return PublishBatch.of(unwrap.apply(command.bytes()));
+        return PublishBatch.of(payloadExtractor.apply(command.bytes()));
     }
 
     private CompactBatch asCompactBatch() {
-        return CompactBatch.of(unwrap.apply(command.bytes()));
+        return CompactBatch.of(payloadExtractor.apply(command.bytes()));
     }
 
     private MessagePayload slicePublishBatch(ConsecutiveMessageRange range) {

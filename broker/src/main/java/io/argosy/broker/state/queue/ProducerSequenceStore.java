@@ -33,16 +33,16 @@ final class ProducerSequenceStore {
     private static final int KEY_BYTES = 16;
     private static final int VERSION_1_BYTES = 33;
     private static final int VERSION_2_BYTES = 37;
-    private static final int LOG_INDEX_AT = 25;
+    private static final int LOG_INDEX_POSITION = 25;
 
     private static final int ENTRY_PREFIX_BYTES = KEY_BYTES + 1;
     private static final byte ENTRY_VERSION = 1;
-    private static final int ENTRY_HEAD_BYTES = 13;
+    private static final int ENTRY_HEADER_BYTES = 13;
     private static final int ENTRY_BATCH_BYTES = 32;
 
-    private record SingleRow(ByteBuffer key, ByteBuffer value) {
+    private record SingleBatchRow(ByteBuffer key, ByteBuffer value) {
         long logIndex() {
-            return value.getLong(LOG_INDEX_AT);
+            return value.getLong(LOG_INDEX_POSITION);
         }
     }
 
@@ -72,7 +72,7 @@ final class ProducerSequenceStore {
     ProducerSequenceStore(StateStore store, ProducerSequenceTable sequences, int entryRowsMax) {
         this.sequences = sequences;
         this.entryRowsMax = entryRowsMax;
-        Deque<SingleRow> singles = singleRows(store);
+        Deque<SingleBatchRow> singles = loadSingleBatchRows(store);
         store.scan(Family.PRODUCERS, entryKey(0), entryKey(Long.MAX_VALUE), (key, value) -> {
             long logIndex = ByteBuffer.wrap(key).getLong(ENTRY_PREFIX_BYTES);
             while (!singles.isEmpty() && singles.element().logIndex() < logIndex) {
@@ -84,25 +84,25 @@ final class ProducerSequenceStore {
         singles.forEach(this::load);
     }
 
-    private static Deque<SingleRow> singleRows(StateStore store) {
-        List<SingleRow> rows = new ArrayList<>();
+    private static Deque<SingleBatchRow> loadSingleBatchRows(StateStore store) {
+        List<SingleBatchRow> rows = new ArrayList<>();
         store.scan(Family.PRODUCERS, new byte[0], entryKey(0), (key, value) -> {
             if (!(value.length == VERSION_1_BYTES && value[0] == 1)
                     && !(value.length == VERSION_2_BYTES && value[0] == 2)) {
-                throw unknownLayout();
+                throw unknownLayoutError();
             }
-            rows.add(new SingleRow(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
+            rows.add(new SingleBatchRow(ByteBuffer.wrap(key), ByteBuffer.wrap(value)));
             return true;
         });
-        rows.sort(Comparator.comparingLong(SingleRow::logIndex));
+        rows.sort(Comparator.comparingLong(SingleBatchRow::logIndex));
         return new ArrayDeque<>(rows);
     }
 
-    private static IllegalStateException unknownLayout() {
+    private static IllegalStateException unknownLayoutError() {
         return new IllegalStateException("a producer is stored in an unknown layout");
     }
 
-    private void load(SingleRow row) {
+    private void load(SingleBatchRow row) {
         put(
                 row.key.getLong(0),
                 row.key.getInt(8),
@@ -116,7 +116,7 @@ final class ProducerSequenceStore {
 
     private void load(long logIndex, ByteBuffer value) {
         if (value.get() != ENTRY_VERSION) {
-            throw unknownLayout();
+            throw unknownLayoutError();
         }
         long timeMillis = value.getLong();
         int topicId = value.getInt();
@@ -153,39 +153,39 @@ final class ProducerSequenceStore {
         if (withId) {
             value.putInt((int) idCounter);
         }
-        writes.put(key(batch.producer(), batch.topicId(), batch.queueId()), value.array());
-        evictOld(timeMillis);
+        writes.put(key(batch.producerId(), batch.topicId(), batch.queueId()), value.array());
+        evictOldRows(timeMillis);
     }
 
     /**
      * Records one batch of a multi-queue log entry as its producer's latest for its queue, for deduplication. Call
-     * {@link #endEntry} after the entry's last batch.
+     * {@link #finishLogEntry} after the entry's last batch.
      */
     void recordMultiQueueBatch(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, logIndex);
-        if (entryRow.remaining() < ENTRY_HEAD_BYTES + ENTRY_BATCH_BYTES) {
+        if (entryRow.remaining() < ENTRY_HEADER_BYTES + ENTRY_BATCH_BYTES) {
             entryRow = ByteBuffer.allocate(2 * entryRow.capacity()).put(entryRow.flip());
         }
         if (entryRow.position() == 0) {
             entryRow.put(ENTRY_VERSION).putLong(timeMillis).putInt(batch.topicId());
         }
-        entryRow.putLong(batch.producer())
+        entryRow.putLong(batch.producerId())
                 .putInt(batch.queueId())
                 .putLong(batch.sequence())
                 .putLong(base)
                 .putInt(idCounter);
     }
 
-    void endEntry(long logIndex, long timeMillis) {
+    void finishLogEntry(long logIndex, long timeMillis) {
         if (entryRow.position() > 0) {
             writes.put(entryKey(logIndex), Arrays.copyOf(entryRow.array(), entryRow.position()));
             entryRow.clear();
-            evictOld(timeMillis);
+            evictOldRows(timeMillis);
         }
     }
 
     private void put(CompactBatch batch, long idCounter, long base, long timeMillis, long entry) {
-        put(batch.producer(), batch.topicId(), batch.queueId(), batch.sequence(), idCounter, base, timeMillis, entry);
+        put(batch.producerId(), batch.topicId(), batch.queueId(), batch.sequence(), idCounter, base, timeMillis, entry);
     }
 
     /**
@@ -212,10 +212,11 @@ final class ProducerSequenceStore {
         // The previous batch of this producer and queue no longer needs its stored row, so release that row. This is
         // unnecessary if the old and the new batch each have a row to themselves: the new row then overwrites the old
         // one.
-        if (old >= 0 && !(isSingle && sequences.entryRow(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
+        if (old >= 0 && !(isSingle && sequences.entryRowLogIndex(old) == ProducerSequenceTable.NO_ENTRY_ROW)) {
             release(old);
         }
-        sequences.setEntryRow(sequences.put(producer, topicId, queueId, sequence, idCounter, base, timeMillis), entry);
+        sequences.setEntryRowLogIndex(
+                sequences.put(producer, topicId, queueId, sequence, idCounter, base, timeMillis), entry);
     }
 
     /**
@@ -223,10 +224,10 @@ final class ProducerSequenceStore {
      * multi-queue log entry share a stored row. They are forgotten together, because a restart would otherwise bring
      * the forgotten ones back.
      */
-    void evictOld(long nowMillis) {
+    void evictOldRows(long nowMillis) {
         while (refCounts.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
             int row = sequences.oldestRow();
-            long entry = sequences.entryRow(row);
+            long entry = sequences.entryRowLogIndex(row);
             evict(row);
             while (refCounts.containsKey(entry)) {
                 evict(sequences.oldestRow());
@@ -247,7 +248,7 @@ final class ProducerSequenceStore {
     }
 
     private void release(int row) {
-        long entry = sequences.entryRow(row);
+        long entry = sequences.entryRowLogIndex(row);
         int[] count = refCounts.get(entry);
         if (count == null) {
             writes.delete(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)));

@@ -24,40 +24,40 @@ final class ProducerSequenceTable {
     private static final int NONE = -1;
     private static final int ROWS_MIN = 64;
 
-    private final long windowMillis;
+    private final long dedupWindowMillis;
     private final int rowsMax;
 
-    private long[] producers = new long[ROWS_MIN];
+    private long[] producerIds = new long[ROWS_MIN];
     private int[] topicIds = new int[ROWS_MIN];
     private int[] queueIds = new int[ROWS_MIN];
     private long[] sequences = new long[ROWS_MIN];
-    private long[] idCounters = new long[ROWS_MIN];
+    private long[] messageIdCounters = new long[ROWS_MIN];
     private long[] baseOffsets = new long[ROWS_MIN];
     private long[] timesMillis = new long[ROWS_MIN];
-    private long[] entryRows = new long[ROWS_MIN];
-    private int[] olderRows = new int[ROWS_MIN];
-    private int[] newerRows = new int[ROWS_MIN];
+    private long[] entryRowLogIndexes = new long[ROWS_MIN];
+    private int[] olderRowLinks = new int[ROWS_MIN];
+    private int[] newerRowLinks = new int[ROWS_MIN];
 
     private int oldestRow = NONE;
     private int newestRow = NONE;
 
-    /** The head of the list of free rows, linked through {@link #olderRows}. */
+    /** The head of the list of free rows, linked through {@link #olderRowLinks}. */
     private int freeListHead = NONE;
 
     private int rowsUsed;
     private int size;
 
     /** The hash table, at most half full. A slot holds a row number plus one, or 0 if it is free. */
-    private int[] table = new int[2 * ROWS_MIN];
+    private int[] hashTable = new int[2 * ROWS_MIN];
 
-    ProducerSequenceTable(long windowMillis, int rowsMax) {
-        this.windowMillis = windowMillis;
+    ProducerSequenceTable(long dedupWindowMillis, int rowsMax) {
+        this.dedupWindowMillis = dedupWindowMillis;
         this.rowsMax = rowsMax;
     }
 
     /** Returns a new, empty table with the same limits. */
     ProducerSequenceTable emptyCopy() {
-        return new ProducerSequenceTable(windowMillis, rowsMax);
+        return new ProducerSequenceTable(dedupWindowMillis, rowsMax);
     }
 
     int size() {
@@ -66,10 +66,10 @@ final class ProducerSequenceTable {
 
     /** Returns the row number for the producer and queue, or -1 if there is none. */
     int find(long producer, int topicId, int queueId) {
-        int mask = table.length - 1;
-        for (int slot = slotOf(producer, topicId, queueId); table[slot] != 0; slot = (slot + 1) & mask) {
-            int row = table[slot] - 1;
-            if (producers[row] == producer && topicIds[row] == topicId && queueIds[row] == queueId) {
+        int mask = hashTable.length - 1;
+        for (int slot = slotOf(producer, topicId, queueId); hashTable[slot] != 0; slot = (slot + 1) & mask) {
+            int row = hashTable[slot] - 1;
+            if (producerIds[row] == producer && topicIds[row] == topicId && queueIds[row] == queueId) {
                 return row;
             }
         }
@@ -77,7 +77,7 @@ final class ProducerSequenceTable {
     }
 
     long producer(int row) {
-        return producers[row];
+        return producerIds[row];
     }
 
     int topicId(int row) {
@@ -97,20 +97,20 @@ final class ProducerSequenceTable {
      * {@link #ID_UNKNOWN}. Each message id contains a counter that the producer increments, so a batch with a newer
      * counter is never a duplicate.
      */
-    long idCounter(int row) {
-        return idCounters[row];
+    long messageIdCounter(int row) {
+        return messageIdCounters[row];
     }
 
     long baseOffset(int row) {
         return baseOffsets[row];
     }
 
-    long entryRow(int row) {
-        return entryRows[row];
+    long entryRowLogIndex(int row) {
+        return entryRowLogIndexes[row];
     }
 
-    void setEntryRow(int row, long logIndex) {
-        entryRows[row] = logIndex;
+    void setEntryRowLogIndex(int row, long logIndex) {
+        entryRowLogIndexes[row] = logIndex;
     }
 
     /** Returns the least recently written row, or -1 if the table is empty. */
@@ -125,7 +125,7 @@ final class ProducerSequenceTable {
         int row = find(producer, topicId, queueId);
         if (row == NONE) {
             row = newRow();
-            producers[row] = producer;
+            producerIds[row] = producer;
             topicIds[row] = topicId;
             queueIds[row] = queueId;
             insert(row);
@@ -134,15 +134,15 @@ final class ProducerSequenceTable {
             unlink(row);
         }
         sequences[row] = sequence;
-        idCounters[row] = idCounter;
+        messageIdCounters[row] = idCounter;
         baseOffsets[row] = baseOffset;
         timesMillis[row] = timeMillis;
-        olderRows[row] = newestRow;
-        newerRows[row] = NONE;
+        olderRowLinks[row] = newestRow;
+        newerRowLinks[row] = NONE;
         if (newestRow == NONE) {
             oldestRow = row;
         } else {
-            newerRows[newestRow] = row;
+            newerRowLinks[newestRow] = row;
         }
         newestRow = row;
         return row;
@@ -150,12 +150,14 @@ final class ProducerSequenceTable {
 
     /** Returns the oldest row if it has expired or the table is over its limit; otherwise -1. */
     int nextToEvict(long nowMillis) {
-        return size > rowsMax || (size > 0 && timesMillis[oldestRow] + windowMillis <= nowMillis) ? oldestRow : NONE;
+        return size > rowsMax || (size > 0 && timesMillis[oldestRow] + dedupWindowMillis <= nowMillis)
+                ? oldestRow
+                : NONE;
     }
 
     /** Returns the rows of a topic, by scanning all rows. */
     int[] rowsOf(int topicId) {
-        return IntStream.iterate(oldestRow, row -> row != NONE, row -> newerRows[row])
+        return IntStream.iterate(oldestRow, row -> row != NONE, row -> newerRowLinks[row])
                 .filter(row -> topicIds[row] == topicId)
                 .toArray();
     }
@@ -163,7 +165,7 @@ final class ProducerSequenceTable {
     void evict(int row) {
         unlink(row);
         remove(row);
-        olderRows[row] = freeListHead;
+        olderRowLinks[row] = freeListHead;
         freeListHead = row;
         size--;
     }
@@ -171,42 +173,42 @@ final class ProducerSequenceTable {
     private int newRow() {
         if (freeListHead != NONE) {
             int row = freeListHead;
-            freeListHead = olderRows[row];
+            freeListHead = olderRowLinks[row];
             return row;
         }
-        if (rowsUsed == producers.length) {
+        if (rowsUsed == producerIds.length) {
             grow(2 * rowsUsed);
         }
         return rowsUsed++;
     }
 
     private void grow(int rows) {
-        producers = Arrays.copyOf(producers, rows);
+        producerIds = Arrays.copyOf(producerIds, rows);
         topicIds = Arrays.copyOf(topicIds, rows);
         queueIds = Arrays.copyOf(queueIds, rows);
         sequences = Arrays.copyOf(sequences, rows);
-        idCounters = Arrays.copyOf(idCounters, rows);
+        messageIdCounters = Arrays.copyOf(messageIdCounters, rows);
         baseOffsets = Arrays.copyOf(baseOffsets, rows);
         timesMillis = Arrays.copyOf(timesMillis, rows);
-        entryRows = Arrays.copyOf(entryRows, rows);
-        olderRows = Arrays.copyOf(olderRows, rows);
-        newerRows = Arrays.copyOf(newerRows, rows);
-        table = new int[2 * rows];
-        for (int row = oldestRow; row != NONE; row = newerRows[row]) {
+        entryRowLogIndexes = Arrays.copyOf(entryRowLogIndexes, rows);
+        olderRowLinks = Arrays.copyOf(olderRowLinks, rows);
+        newerRowLinks = Arrays.copyOf(newerRowLinks, rows);
+        hashTable = new int[2 * rows];
+        for (int row = oldestRow; row != NONE; row = newerRowLinks[row]) {
             insert(row);
         }
     }
 
     private void unlink(int row) {
-        if (olderRows[row] == NONE) {
-            oldestRow = newerRows[row];
+        if (olderRowLinks[row] == NONE) {
+            oldestRow = newerRowLinks[row];
         } else {
-            newerRows[olderRows[row]] = newerRows[row];
+            newerRowLinks[olderRowLinks[row]] = newerRowLinks[row];
         }
-        if (newerRows[row] == NONE) {
-            newestRow = olderRows[row];
+        if (newerRowLinks[row] == NONE) {
+            newestRow = olderRowLinks[row];
         } else {
-            olderRows[newerRows[row]] = olderRows[row];
+            olderRowLinks[newerRowLinks[row]] = olderRowLinks[row];
         }
     }
 
@@ -214,38 +216,38 @@ final class ProducerSequenceTable {
         // Producer ids are random and so already well distributed. The multiplication spreads the queues of one
         // producer over different hash table slots.
         long hash = (producer ^ ((long) topicId << 32 | (queueId & 0xffff_ffffL))) * 0x9e3779b97f4a7c15L;
-        return (int) (hash >>> 32) & (table.length - 1);
+        return (int) (hash >>> 32) & (hashTable.length - 1);
     }
 
     private int slotOf(int row) {
-        return slotOf(producers[row], topicIds[row], queueIds[row]);
+        return slotOf(producerIds[row], topicIds[row], queueIds[row]);
     }
 
     private void insert(int row) {
-        int mask = table.length - 1;
+        int mask = hashTable.length - 1;
         int slot = slotOf(row);
-        while (table[slot] != 0) {
+        while (hashTable[slot] != 0) {
             slot = (slot + 1) & mask;
         }
-        table[slot] = row + 1;
+        hashTable[slot] = row + 1;
     }
 
     /** Removes a row from the hash table, and shifts later slots back so that no probe sequence is broken. */
     private void remove(int row) {
-        int mask = table.length - 1;
+        int mask = hashTable.length - 1;
         int gap = slotOf(row);
-        while (table[gap] != row + 1) {
+        while (hashTable[gap] != row + 1) {
             gap = (gap + 1) & mask;
         }
-        for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
-            int wanted = slotOf(table[slot] - 1);
+        for (int slot = (gap + 1) & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
+            int wanted = slotOf(hashTable[slot] - 1);
             // Backward-shift deletion: move this row into the freed slot only if lookups would still find it there. The
             // freed slot must lie, cyclically, between the slot that the row hashes to and its current slot.
             if (((slot - wanted) & mask) >= ((slot - gap) & mask)) {
-                table[gap] = table[slot];
+                hashTable[gap] = hashTable[slot];
                 gap = slot;
             }
         }
-        table[gap] = 0;
+        hashTable[gap] = 0;
     }
 }

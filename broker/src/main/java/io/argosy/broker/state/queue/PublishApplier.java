@@ -42,12 +42,12 @@ import java.util.Set;
 public final class PublishApplier implements CommandApplier {
 
     /** The deduplication window: how long a message id is remembered, measured by the timestamps of log entries. */
-    public static final long WINDOW_MILLIS = 60_000;
+    public static final long DEDUP_WINDOW_MILLIS = 60_000;
 
     /** The maximum number of recent message ids that are remembered to detect duplicates. */
-    static final int IDS_MAX = 4_000_000;
+    static final int DEDUP_IDS_MAX = 4_000_000;
 
-    private static final byte[] FLOOR_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] DEDUP_LOW_WATERMARK_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
     /**
      * The value that the deduplication state stores in place of a queue id for delayed and transactional messages,
@@ -55,9 +55,9 @@ public final class PublishApplier implements CommandApplier {
      */
     private static final int PENDING_QUEUE_ID = -1;
 
-    private static final long KEY_RANGE_MILLIS = 1000;
-    private static final int BLOCK_HEADER_BYTES = 24;
-    private static final int IDS_BYTES_KEPT = 64 << 10;
+    private static final long DEDUP_KEY_RANGE_MILLIS = 1000;
+    private static final int DEDUP_BLOCK_HEADER_BYTES = 24;
+    private static final int RETAINED_ID_BUFFER_BYTES = 64 << 10;
 
     private final TopicTable topics;
     private final QueueIndex queues;
@@ -67,27 +67,27 @@ public final class PublishApplier implements CommandApplier {
 
     // A buffer for the hashes of new message ids in the log entries that are being applied. It is written to the store
     // as one row, so that deduplication survives a restart. The class comment specifies the layout.
-    private ByteBuffer ids = ByteBuffer.allocate(4096);
+    private ByteBuffer newMessageIdHashes = ByteBuffer.allocate(4096);
     private long dedupRowKey;
 
     // The number of log entries whose message IDs have entered the deduplication window since startup. It is used to
     // find persisted IDs that are no longer needed. About once a second, this count is saved together with the newest
     // store key. When the window has evicted that many entries, all keys up to the saved key can be deleted.
     private long entriesSeen;
-    private final ArrayDeque<KeyRangeMark> marks = new ArrayDeque<>();
+    private final ArrayDeque<DedupKeyRange> marks = new ArrayDeque<>();
 
-    private boolean[] duplicate = new boolean[16];
+    private boolean[] duplicateFlags = new boolean[16];
     private long[] offsets = new long[16];
 
     private final StoredMessageCounters stored = new StoredMessageCounters();
 
-    private static final class KeyRangeMark {
+    private static final class DedupKeyRange {
         final long firstKey;
         final long sinceMillis;
         long lastKey;
-        long entriesEnd;
+        long entriesSeenAtEnd;
 
-        KeyRangeMark(long firstKey, long sinceMillis) {
+        DedupKeyRange(long firstKey, long sinceMillis) {
             this.firstKey = firstKey;
             this.sinceMillis = sinceMillis;
             this.lastKey = firstKey;
@@ -100,7 +100,13 @@ public final class PublishApplier implements CommandApplier {
             QueueIndex queues,
             PendingMessageTable pendingTable,
             FeatureLevel features) {
-        this(store, topics, queues, pendingTable, features, new DeduplicationWindow(WINDOW_MILLIS, IDS_MAX));
+        this(
+                store,
+                topics,
+                queues,
+                pendingTable,
+                features,
+                new DeduplicationWindow(DEDUP_WINDOW_MILLIS, DEDUP_IDS_MAX));
     }
 
     PublishApplier(
@@ -123,19 +129,19 @@ public final class PublishApplier implements CommandApplier {
         dedupWindow = dedupWindow.emptyCopy();
         entriesSeen = 0;
         marks.clear();
-        ids.clear();
+        newMessageIdHashes.clear();
         load(store);
     }
 
     private void load(StateStore store) {
-        byte[] floor = store.get(Family.META, FLOOR_KEY).orElse(key(0));
+        byte[] floor = store.get(Family.META, DEDUP_LOW_WATERMARK_KEY).orElse(key(0));
         store.scan(Family.RECENT_IDS, floor, key(Long.MAX_VALUE), (key, value) -> {
-            restore(ByteBuffer.wrap(key).getLong(), ByteBuffer.wrap(value));
+            loadDedupRow(ByteBuffer.wrap(key).getLong(), ByteBuffer.wrap(value));
             return true;
         });
     }
 
-    private void restore(long key, ByteBuffer value) {
+    private void loadDedupRow(long key, ByteBuffer value) {
         if (value.get() != LAYOUT_VERSION) {
             throw new IllegalStateException("recent ids at " + key + " are stored in an unknown layout");
         }
@@ -151,8 +157,8 @@ public final class PublishApplier implements CommandApplier {
                 long low = value.getLong();
                 dedupWindow.add(high, low, queueId, base + i);
             }
-            dedupWindow.endEntry(timeMillis, messageCount, added);
-            extendKeyRange(key, timeMillis);
+            dedupWindow.finishLogEntry(timeMillis, messageCount, added);
+            extendDedupKeyRange(key, timeMillis);
         }
     }
 
@@ -167,7 +173,7 @@ public final class PublishApplier implements CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Optional<StorePendingMessages> hold = Command.kindOf(payload) == Command.Kind.HOLD
                 ? Optional.of(StorePendingMessages.decode(payload))
                 : Optional.empty();
@@ -183,7 +189,7 @@ public final class PublishApplier implements CommandApplier {
         }
         long base = queues.nextOffset(topic.get(), batch.queueId());
         int duplicates = findDuplicates(entry.index(), batch, batch.queueId(), base, entryTimeMillis);
-        TagHashes groups = topic.get().isFifo() ? TagHashes.ofGroups(batch) : TagHashes.NONE;
+        TagHashes groups = topic.get().isFifo() ? TagHashes.ofMessageGroups(batch) : TagHashes.NONE;
         stored.add(batch.count() - duplicates, payload.remaining());
         if (duplicates == 0) {
             queues.append(
@@ -216,7 +222,7 @@ public final class PublishApplier implements CommandApplier {
             return new PublishOutcome.Stored(base);
         }
         for (int i = 0; i < batch.count(); i++) {
-            if (!duplicate[i]) {
+            if (!duplicateFlags[i]) {
                 pendingTable.storeMessageRow(offsets[i], held, i, entryTimeMillis);
             }
         }
@@ -225,7 +231,7 @@ public final class PublishApplier implements CommandApplier {
 
     /**
      * Checks each message of a batch against the recently published ids, and returns the number of duplicates. Fills
-     * two arrays with one element per message. {@link #duplicate} says whether the message is a duplicate.
+     * two arrays with one element per message. {@link #duplicateFlags} says whether the message is a duplicate.
      * {@link #offsets} holds the message's new offset or, for a duplicate, the offset of the original.
      */
     private int findDuplicates(long logIndex, PublishBatch batch, int queueId, long base, long timeMillis) {
@@ -237,8 +243,8 @@ public final class PublishApplier implements CommandApplier {
 
     private int findDuplicates(long logIndex, DedupKeyIterator hashes, int queueId, long base, long timeMillis) {
         int count = hashes.count();
-        if (duplicate.length < count) {
-            duplicate = new boolean[count];
+        if (duplicateFlags.length < count) {
+            duplicateFlags = new boolean[count];
             offsets = new long[count];
         }
         dedupWindow.expire(timeMillis);
@@ -248,11 +254,11 @@ public final class PublishApplier implements CommandApplier {
         int duplicates = 0;
         int first = 0;
         int added = 0;
-        int blockPosition = beginBlock(logIndex, count, queueId, base, timeMillis);
+        int blockPosition = beginDedupBlock(logIndex, count, queueId, base, timeMillis);
         for (int i = 0; i < count; i++) {
             hashes.next();
-            duplicate[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());
-            if (duplicate[i]) {
+            duplicateFlags[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());
+            if (duplicateFlags[i]) {
                 // For a duplicate, return the original message's queue offset, or the original's ID if it is delayed or
                 // transactional. Return 0 if only one of the two messages is delayed or transactional, because the
                 // client would mistake an offset for an ID or vice versa.
@@ -262,18 +268,18 @@ public final class PublishApplier implements CommandApplier {
                 duplicates++;
             } else {
                 if (byPlace && i > first + added) {
-                    endBlock(blockPosition, i - first, added, timeMillis);
-                    blockPosition = beginBlock(logIndex, count - i, queueId, base + i, timeMillis);
+                    endDedupBlock(blockPosition, i - first, added, timeMillis);
+                    blockPosition = beginDedupBlock(logIndex, count - i, queueId, base + i, timeMillis);
                     first = i;
                     added = 0;
                 }
                 offsets[i] = base + first + added;
                 dedupWindow.add(hashes.hashHigh(), hashes.hashLow(), queueId, offsets[i]);
-                ids.putLong(hashes.hashHigh()).putLong(hashes.hashLow());
+                newMessageIdHashes.putLong(hashes.hashHigh()).putLong(hashes.hashLow());
                 added++;
             }
         }
-        endBlock(blockPosition, count - first, added, timeMillis);
+        endDedupBlock(blockPosition, count - first, added, timeMillis);
         return duplicates;
     }
 
@@ -284,7 +290,8 @@ public final class PublishApplier implements CommandApplier {
      * Detects a retried atomic send (one batch for several queues). Returns the queue and offset of each of its
      * messages that was already stored recently.
      */
-    public List<MessageLocation> findStored(PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
+    public List<MessageLocation> findStoredLocations(
+            PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
         dedupWindow.expire(entryTimeMillis);
         List<MessageLocation> found = new ArrayList<>();
         for (DedupKeyIterator hashes : DedupKeyIterator.of(batch, places)) {
@@ -300,9 +307,9 @@ public final class PublishApplier implements CommandApplier {
 
     /**
      * Stores the messages of an atomic send (one batch for several queues), and returns their queues and offsets. All
-     * target queues must exist, and {@link #findStored} must have found no duplicates.
+     * target queues must exist, and {@link #findStoredLocations} must have found no duplicates.
      */
-    public List<MessageLocation> storeAtomic(
+    public List<MessageLocation> storeAtomicSend(
             PublishBatch batch, List<QueueTarget> places, LogEntry entry, long entryTimeMillis) {
         long logIndex = entry.index();
         int entryBytes = EntryShares.entryBytes(entry, features);
@@ -310,7 +317,7 @@ public final class PublishApplier implements CommandApplier {
         List<DedupKeyIterator> hashes = DedupKeyIterator.of(batch, places);
         boolean fifo = places.stream()
                 .anyMatch(place -> topics.topic(place.topicId()).orElseThrow().isFifo());
-        TagHashes groups = fifo ? TagHashes.ofGroups(batch) : TagHashes.NONE;
+        TagHashes groups = fifo ? TagHashes.ofMessageGroups(batch) : TagHashes.NONE;
         int first = 0;
         for (int i = 0; i < places.size(); i++) {
             QueueTarget place = places.get(i);
@@ -320,16 +327,16 @@ public final class PublishApplier implements CommandApplier {
                     place.queueId(),
                     logIndex,
                     first,
-                    place.count(),
+                    place.messageCount(),
                     entryTimeMillis,
                     batch::tagHash,
                     topic.isFifo() ? groups : TagHashes.NONE,
-                    EntryShares.ofMessages(entryBytes, batch, first, place.count()));
+                    EntryShares.bytesAttributedToMessages(entryBytes, batch, first, place.messageCount()));
             findDuplicates(logIndex, hashes.get(i), place.queueId(), base, entryTimeMillis);
-            for (int k = 0; k < place.count(); k++) {
+            for (int k = 0; k < place.messageCount(); k++) {
                 slots.add(new MessageLocation(place.queueId(), base + k));
             }
-            first += place.count();
+            first += place.messageCount();
         }
         stored.add(batch.count(), batch.encode().remaining());
         return slots;
@@ -337,20 +344,21 @@ public final class PublishApplier implements CommandApplier {
 
     /**
      * Writes the header that precedes one log entry's message id hashes in the persisted deduplication row, and returns
-     * the header's position. {@link #endBlock} later fills in the header's message counts.
+     * the header's position. {@link #endDedupBlock} later fills in the header's message counts.
      */
-    private int beginBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
-        int needed = 1 + BLOCK_HEADER_BYTES + 16 * count;
-        if (ids.remaining() < needed) {
-            int longer = Math.max(ids.capacity() * 2, ids.position() + needed);
-            ids = ByteBuffer.allocate(longer).put(ids.flip());
+    private int beginDedupBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
+        int needed = 1 + DEDUP_BLOCK_HEADER_BYTES + 16 * count;
+        if (newMessageIdHashes.remaining() < needed) {
+            int longer = Math.max(newMessageIdHashes.capacity() * 2, newMessageIdHashes.position() + needed);
+            newMessageIdHashes = ByteBuffer.allocate(longer).put(newMessageIdHashes.flip());
         }
-        if (ids.position() == 0) {
+        if (newMessageIdHashes.position() == 0) {
             dedupRowKey = logIndex;
-            ids.put(LAYOUT_VERSION);
+            newMessageIdHashes.put(LAYOUT_VERSION);
         }
-        int position = ids.position();
-        ids.putLong(timeMillis)
+        int position = newMessageIdHashes.position();
+        newMessageIdHashes
+                .putLong(timeMillis)
                 .putInt(queueId)
                 .putLong(base)
                 .putShort((short) 0)
@@ -358,21 +366,21 @@ public final class PublishApplier implements CommandApplier {
         return position;
     }
 
-    private void endBlock(int position, int count, int added, long timeMillis) {
-        ids.putShort(position + 20, (short) count).putShort(position + 22, (short) added);
-        dedupWindow.endEntry(timeMillis, count, added);
-        extendKeyRange(dedupRowKey, timeMillis);
+    private void endDedupBlock(int position, int count, int added, long timeMillis) {
+        newMessageIdHashes.putShort(position + 20, (short) count).putShort(position + 22, (short) added);
+        dedupWindow.finishLogEntry(timeMillis, count, added);
+        extendDedupKeyRange(dedupRowKey, timeMillis);
     }
 
-    private void extendKeyRange(long key, long timeMillis) {
+    private void extendDedupKeyRange(long key, long timeMillis) {
         entriesSeen++;
-        KeyRangeMark last = marks.peekLast();
-        if (last == null || (last.sinceMillis + KEY_RANGE_MILLIS <= timeMillis && last.lastKey != key)) {
-            last = new KeyRangeMark(key, timeMillis);
+        DedupKeyRange last = marks.peekLast();
+        if (last == null || (last.sinceMillis + DEDUP_KEY_RANGE_MILLIS <= timeMillis && last.lastKey != key)) {
+            last = new DedupKeyRange(key, timeMillis);
             marks.add(last);
         }
         last.lastKey = key;
-        last.entriesEnd = entriesSeen;
+        last.entriesSeenAtEnd = entriesSeen;
     }
 
     private void appendNonDuplicates(
@@ -382,11 +390,11 @@ public final class PublishApplier implements CommandApplier {
         int first = 0;
         while (first < batch.count()) {
             int end = first;
-            while (end < batch.count() && !duplicate[end]) {
+            while (end < batch.count() && !duplicateFlags[end]) {
                 end++;
             }
             if (end > first) {
-                int sizeBytes = EntryShares.ofMessages(entryBytes, batch, first, end - first);
+                int sizeBytes = EntryShares.bytesAttributedToMessages(entryBytes, batch, first, end - first);
                 queues.append(
                         topic,
                         batch.queueId(),
@@ -405,28 +413,31 @@ public final class PublishApplier implements CommandApplier {
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
-        if (ids.position() > 0) {
-            batch.put(Family.RECENT_IDS, key(dedupRowKey), Arrays.copyOf(ids.array(), ids.position()));
-            ids.clear();
-            if (ids.capacity() > IDS_BYTES_KEPT) {
-                ids = ByteBuffer.allocate(IDS_BYTES_KEPT);
+    public void writeChanges(StateStore.Batch batch) {
+        if (newMessageIdHashes.position() > 0) {
+            batch.put(
+                    Family.RECENT_IDS,
+                    key(dedupRowKey),
+                    Arrays.copyOf(newMessageIdHashes.array(), newMessageIdHashes.position()));
+            newMessageIdHashes.clear();
+            if (newMessageIdHashes.capacity() > RETAINED_ID_BUFFER_BYTES) {
+                newMessageIdHashes = ByteBuffer.allocate(RETAINED_ID_BUFFER_BYTES);
             }
         }
-        deleteExpired(batch);
+        deleteExpiredDedupRows(batch);
     }
 
-    private void deleteExpired(StateStore.Batch batch) {
+    private void deleteExpiredDedupRows(StateStore.Batch batch) {
         long from = -1;
         long to = -1;
-        while (marks.size() > 1 && marks.getFirst().entriesEnd <= dedupWindow.evictedEntries()) {
+        while (marks.size() > 1 && marks.getFirst().entriesSeenAtEnd <= dedupWindow.evictedEntries()) {
             long first = marks.removeFirst().firstKey;
             from = from < 0 ? first : from;
             to = marks.getFirst().firstKey;
         }
         if (from >= 0) {
             batch.deleteRange(Family.RECENT_IDS, key(from), key(to));
-            batch.put(Family.META, FLOOR_KEY, key(to));
+            batch.put(Family.META, DEDUP_LOW_WATERMARK_KEY, key(to));
         }
     }
 

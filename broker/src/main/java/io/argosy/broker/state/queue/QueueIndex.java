@@ -1,6 +1,6 @@
 package io.argosy.broker.state.queue;
 
-import static io.argosy.broker.state.queue.TopicOffsets.BLOCK_QUEUES;
+import static io.argosy.broker.state.queue.TopicOffsets.QUEUES_PER_BLOCK;
 import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
 
 import io.argosy.broker.state.command.Command;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
-    private static final byte[] TRIM_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] TRIM_POINT_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
 
     /** The number of index rows that are scanned for a queue's new minimum offset before a binary search is cheaper. */
     private static final int SCANNED_ROWS_MAX = 32;
@@ -69,7 +69,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     // Only the applier thread uses the following fields.
     private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.QUEUE_INDEX);
     private QueueIndexWriteBuffer buffer;
-    private boolean trimChanged;
+    private boolean trimPointChanged;
     private LongBinaryOperator trimLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
 
@@ -116,18 +116,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private static QueueIndexWriteBuffer loadWriteBuffer(
             StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits limits, StoreWriteBuffer writes) {
         return new QueueIndexWriteBuffer(
-                store, topicId -> topics.topicOrDeleted(topicId).isPresent(), limits, writes);
+                store, topicId -> topics.topicIncludingDeleted(topicId).isPresent(), limits, writes);
     }
 
     private static TrimPoint loadTrimPoint(StateStore store, long generation) {
-        return store.get(Family.META, TRIM_KEY)
+        return store.get(Family.META, TRIM_POINT_KEY)
                 .map(ByteBuffer::wrap)
                 .map(value -> new TrimPoint(value.getLong(), value.getLong(), generation))
                 .orElse(new TrimPoint(0, 0, 0));
     }
 
     /** Registers a listener for new messages. Call it before the first entry is applied. */
-    public void onAdvance(QueueAppendListener listener) {
+    public void addAppendListener(QueueAppendListener listener) {
         listeners.add(listener);
     }
 
@@ -138,7 +138,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * @param limit given the index up to which the log is already deleted and the requested index, returns the highest
      *     index that may be deleted
      */
-    public void limitTrims(LongBinaryOperator limit) {
+    public void setTrimLimiter(LongBinaryOperator limit) {
         trimLimiter = limit;
     }
 
@@ -211,7 +211,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return 0;
         }
         loadEndOffset(cache, topicId, queueId);
-        return cache.visibleBytes.get(queueId);
+        return cache.visibleCumulativeBytes.get(queueId);
     }
 
     @Override
@@ -225,7 +225,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return cache.minOffsets.get(queueId);
         }
         long max = maxOffset(topicId, queueId);
-        Optional<MessagePosition> first = firstRetained(topicId, queueId, cache.minOffsets.get(queueId), max, point);
+        Optional<MessagePosition> first =
+                firstRetainedMessage(topicId, queueId, cache.minOffsets.get(queueId), max, point);
         first.ifPresent(position -> cache.firstMessages.set(queueId, position));
         long found = first.map(MessagePosition::offset).orElse(max);
         // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
@@ -243,7 +244,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillisAfter(trim, timeMillis), 0);
         long min = minOffset(topicId, queueId);
         long max = maxOffset(topicId, queueId);
-        return firstRetained(topicId, queueId, min, max, then)
+        return firstRetainedMessage(topicId, queueId, min, max, then)
                 .map(MessagePosition::offset)
                 .orElse(max);
     }
@@ -259,20 +260,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return 0;
         }
         loadEndOffset(cache, topicId, queueId);
-        return cache.visibleEnds.get(queueId);
+        return cache.visibleEndOffsets.get(queueId);
     }
 
     /** Reads the queue's end offset and end bytes from the store, unless they are cached. */
     private void loadEndOffset(TopicOffsets cache, int topicId, int queueId) {
-        if (cache.visibleEnds.get(queueId) != UNKNOWN) {
+        if (cache.visibleEndOffsets.get(queueId) != UNKNOWN) {
             return;
         }
         Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, Long.MAX_VALUE);
         // Cache the values, unless the applier thread has set newer ones in the meantime. The bytes come first, because
         // a known offset tells other threads that both are known.
-        cache.visibleBytes.compareAndSet(
+        cache.visibleCumulativeBytes.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endBytes).orElse(0L));
-        cache.visibleEnds.compareAndSet(
+        cache.visibleEndOffsets.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
     }
 
@@ -324,14 +325,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
-    public OptionalLong millisAt(int topicId, int queueId, long offset) {
-        return positionFrom(topicId, queueId, offset).stream()
+    public OptionalLong storeTimeMillisAt(int topicId, int queueId, long offset) {
+        return firstMessageAtOrAfter(topicId, queueId, offset).stream()
                 .mapToLong(MessagePosition::timestampMillis)
                 .findFirst();
     }
 
     /** Returns the first retained message at or after the offset; empty if there is none. */
-    public Optional<MessagePosition> positionFrom(int topicId, int queueId, long offset) {
+    public Optional<MessagePosition> firstMessageAtOrAfter(int topicId, int queueId, long offset) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         return cachedFirstMessage(topicId, queueId)
                 .filter(first -> first.offset() == from)
@@ -343,9 +344,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /** Returns the store time of the queue's newest message; empty if the queue is empty. */
-    public OptionalLong newestMillis(int topicId, int queueId) {
+    public OptionalLong newestMessageMillis(int topicId, int queueId) {
         long newest = maxOffset(topicId, queueId) - 1;
-        return newest < minOffset(topicId, queueId) ? OptionalLong.empty() : millisAt(topicId, queueId, newest);
+        return newest < minOffset(topicId, queueId)
+                ? OptionalLong.empty()
+                : storeTimeMillisAt(topicId, queueId, newest);
     }
 
     /**
@@ -373,7 +376,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /**
      * Returns the offset of the first message stored at or after the log index; {@link #maxOffset} if there is none.
      */
-    public long offsetFrom(int topicId, int queueId, long logIndex) {
+    public long firstOffsetFromLogIndex(int topicId, int queueId, long logIndex) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
         // Fast path: a client that tails a topic polls all of its queues, and most have no new messages.
@@ -401,8 +404,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the offset of the queue's first retained message whose log entry is not trimmed; {@link #maxOffset} if
      * there is none. Retained messages below it are saved.
      */
-    public long firstInLog(int topicId, int queueId) {
-        return offsetFrom(topicId, queueId, trimIndex() + 1);
+    public long firstOffsetInLog(int topicId, int queueId) {
+        return firstOffsetFromLogIndex(topicId, queueId, trimIndex() + 1);
     }
 
     /** Returns the whole message range that contains the offset, even if part of it is deleted. */
@@ -425,7 +428,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * every trim. It reads nothing if the trim has not reached the queue, and otherwise scans forward from the previous
      * result, because each step of a binary search is a backward seek in the store.
      */
-    private Optional<MessagePosition> firstRetained(int topicId, int queueId, long floor, long max, TrimPoint point) {
+    private Optional<MessagePosition> firstRetainedMessage(
+            int topicId, int queueId, long floor, long max, TrimPoint point) {
         if (floor >= max) {
             return Optional.empty();
         }
@@ -436,11 +440,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return previous;
         }
         TopicOffsets cache = offsets(topicId, queueId);
-        int block = queueId / BLOCK_QUEUES;
+        int block = queueId / QUEUES_PER_BLOCK;
         if (cache != null
                 && cache.blockGeneration.getAndAccumulate(block, point.generation, Math::max) < point.generation) {
-            cacheFirstMessages(cache, topicId, block * BLOCK_QUEUES, point);
-            return firstRetained(topicId, queueId, cache.minOffsets.get(queueId), max, point);
+            cacheFirstMessages(cache, topicId, block * QUEUES_PER_BLOCK, point);
+            return firstRetainedMessage(topicId, queueId, cache.minOffsets.get(queueId), max, point);
         }
         List<MessagePosition> found = new ArrayList<>(1);
         int[] rowsLeft = {SCANNED_ROWS_MAX};
@@ -460,7 +464,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * {@link #SCANNED_ROWS_MAX} rows, so the scan ends at the first queue that has more.
      */
     private void cacheFirstMessages(TopicOffsets cache, int topicId, int firstQueueId, TrimPoint point) {
-        int endQueueId = Math.min(firstQueueId + BLOCK_QUEUES, cache.minOffsets.length());
+        int endQueueId = Math.min(firstQueueId + QUEUES_PER_BLOCK, cache.minOffsets.length());
         Map<Integer, List<QueueIndexRow>> rowsByQueue = new HashMap<>();
         store.scan(Family.QUEUE_INDEX, key(topicId, firstQueueId, 0), key(topicId, endQueueId, 0), (key, value) -> {
             List<QueueIndexRow> rows =
@@ -489,8 +493,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the oldest store time that is within the topic's retention, as of the given trim (deletion of old
      * messages).
      */
-    private long retainedSince(int topicId, TrimPoint point) {
-        return topics.topicOrDeleted(topicId)
+    private long retainedSinceMillis(int topicId, TrimPoint point) {
+        return topics.topicIncludingDeleted(topicId)
                 .map(topic -> expiryFloors.retainedSince(topic, point.timeMillis))
                 .orElse(Long.MIN_VALUE);
     }
@@ -503,7 +507,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Decides which messages of one queue are retained after a trim. All trimmed messages from the first saved one on are
      * saved, because a trim never leaves a gap after saved messages.
      */
-    private record RetentionBoundary(long trimIndex, long firstSaved, long keptSinceMillis) {
+    private record RetentionBoundary(long trimIndex, long firstSavedOffset, long keptSinceMillis) {
         boolean retains(ConsecutiveMessageRange range) {
             return retains(range.endOffset() - 1, range.logIndex(), range.timestampMillis());
         }
@@ -513,14 +517,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
 
         private boolean retains(long offset, long logIndex, long timestampMillis) {
-            return (logIndex > trimIndex || offset >= firstSaved) && timestampMillis >= keptSinceMillis;
+            return (logIndex > trimIndex || offset >= firstSavedOffset) && timestampMillis >= keptSinceMillis;
         }
     }
 
     private RetentionBoundary boundary(int topicId, int queueId, TrimPoint point) {
         long firstSaved =
                 saved.find(topicId, queueId).map(SavedQueue::firstOffset).orElse(Long.MAX_VALUE);
-        return new RetentionBoundary(point.logIndex, firstSaved, retainedSince(topicId, point));
+        return new RetentionBoundary(point.logIndex, firstSaved, retainedSinceMillis(topicId, point));
     }
 
     // The following methods are called only on the applier thread.
@@ -554,9 +558,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /**
      * Appends one batch of a log entry that holds batches for several queues, and returns the batch's first offset.
-     * Call {@link #endEntry} after the entry's last batch.
+     * Call {@link #finishLogEntry} after the entry's last batch.
      */
-    long appendPart(
+    long appendMultiQueuePart(
             TopicView topic,
             int queueId,
             long logIndex,
@@ -567,15 +571,15 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             int sizeBytes) {
         long base = assignOffsets(topic, queueId, count);
         long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
-        byte[] run =
-                ConsecutiveMessageRange.encodePart(logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
+        byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(
+                logIndex, firstOrdinal, count, timestampMillis, tags, sizeBytes);
         buffer.append(topic.topicId(), queueId, base, bytesBefore, run);
         saved.onAppended(topic.topicId(), queueId, logIndex);
         return base;
     }
 
-    void endEntry(int topicId, long logIndex) {
-        buffer.endEntry(topicId, logIndex);
+    void finishLogEntry(int topicId, long logIndex) {
+        buffer.finishLogEntry(topicId, logIndex);
     }
 
     private long assignOffsets(TopicView topic, int queueId, int count) {
@@ -593,8 +597,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Counts a range that has just got its offsets, and returns the total size of the queue's earlier ranges. */
     private long addBytes(TopicView topic, int queueId, long logIndex, int sizeBytes) {
         TopicOffsets cache = offsetsOf(topic);
-        long before = cache.nextBytes[queueId];
-        cache.nextBytes[queueId] = before + sizeBytes;
+        long before = cache.nextCumulativeBytes[queueId];
+        cache.nextCumulativeBytes[queueId] = before + sizeBytes;
         cache.appendedBytes.setRelease(cache.appendedBytes.getPlain() + sizeBytes);
         logBytes.add(topic.topicId(), logIndex, sizeBytes);
         return before;
@@ -614,7 +618,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TopicOffsets cache = offsetsOf(topic);
         if (cache.nextOffsets[queueId] == UNKNOWN) {
             cache.nextOffsets[queueId] = maxOffset(topic.topicId(), queueId);
-            cache.nextBytes[queueId] = endBytes(topic.topicId(), queueId);
+            cache.nextCumulativeBytes[queueId] = endBytes(topic.topicId(), queueId);
         }
         return cache.nextOffsets[queueId];
     }
@@ -623,7 +627,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public void reload(StateStore source) {
         pendingWrites.clear();
         dirtyCount = 0;
-        trimChanged = false;
+        trimPointChanged = false;
         cleaner.schedulePass();
         logBytes.reload(source);
         saved.reload();
@@ -644,12 +648,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.SAVE) {
             SaveMessages save = SaveMessages.decode(payload);
             save.queues().stream()
-                    .filter(part -> topics.topicOrDeleted(part.topicId()).isPresent())
+                    .filter(part -> topics.topicIncludingDeleted(part.topicId()).isPresent())
                     .forEach(part -> countUnindexedEntry(part.topicId(), entry.index(), part.sizeBytes()));
             return saved.save(save, appliedTrim.logIndex, this::nextOffsetOf);
         }
@@ -657,7 +661,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             saved.release(ReleaseSavedMessages.decode(payload));
             // Minimum offsets may have risen. A new generation makes readers compute them again.
             appliedTrim = new TrimPoint(appliedTrim.logIndex, appliedTrim.timeMillis, appliedTrim.generation + 1);
-            trimChanged = true;
+            trimPointChanged = true;
             return NO_RESULT;
         }
         TrimLog command = TrimLog.decode(payload);
@@ -671,14 +675,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long expiryMillis = expiryMillisAfter(
                 appliedTrim, exactExpiry.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
         appliedTrim = new TrimPoint(Math.max(appliedTrim.logIndex, upTo), expiryMillis, appliedTrim.generation + 1);
-        trimChanged = true;
+        trimPointChanged = true;
         return NO_RESULT;
     }
 
     /** Ends the batch after a deletion, so that appliers get the same {@link #minOffset} on every replica. */
     @Override
     public boolean endsBatch() {
-        return trimChanged;
+        return trimPointChanged;
     }
 
     private void recordExpiryFloor(TopicView topic) {
@@ -688,7 +692,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {
-        return topics.topicOrDeleted(topicId).filter(topic -> topic.hasQueue(queueId)).stream()
+        return topics.topicIncludingDeleted(topicId).filter(topic -> topic.hasQueue(queueId)).stream()
                 .mapToLong(topic -> nextOffset(topic, queueId))
                 .findFirst();
     }
@@ -702,13 +706,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         pendingWrites.drainTo(batch);
-        saved.index(batch);
-        if (trimChanged) {
+        saved.writeChanges(batch);
+        if (trimPointChanged) {
             batch.put(
                     Family.META,
-                    TRIM_KEY,
+                    TRIM_POINT_KEY,
                     ByteBuffer.allocate(16)
                             .putLong(appliedTrim.logIndex)
                             .putLong(appliedTrim.timeMillis)
@@ -722,7 +726,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     @Override
     public void publishChanges() {
         saved.visible(); // Readers must see that messages are saved before they see the trim of their entries.
-        buffer.publish(); // Readers must see the new index rows before the end offsets that refer to them.
+        buffer.publishToReaders(); // Readers must see the new index rows before the end offsets that refer to them.
         for (int i = 0; i < dirtyCount; i += 2) {
             int topicId = dirtyQueues[i];
             int queueId = dirtyQueues[i + 1];
@@ -732,19 +736,19 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             }
             cache.dirty[queueId] = false;
             long end = cache.nextOffsets[queueId];
-            cache.visibleBytes.setRelease(queueId, cache.nextBytes[queueId]);
-            cache.visibleEnds.set(queueId, end);
+            cache.visibleCumulativeBytes.setRelease(queueId, cache.nextCumulativeBytes[queueId]);
+            cache.visibleEndOffsets.set(queueId, end);
             for (QueueAppendListener listener : listeners) {
                 listener.onAppended(topicId, queueId, end);
             }
         }
         dirtyCount = 0;
-        if (trimChanged) {
+        if (trimPointChanged) {
             // Show readers the queues' new end offsets first, and only then the boundary up to which retention has
             // deleted messages. Retention may have deleted messages that were appended just now. A reader that saw the
             // boundary but not those messages would cache too low a minimum offset, and the replicas could then
             // disagree.
-            trimChanged = false;
+            trimPointChanged = false;
             trim = appliedTrim;
             cleaner.schedulePass();
         }
@@ -762,7 +766,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the cached offsets of the queue's topic, or null if the queue does not exist. */
     private @Nullable TopicOffsets offsets(int topicId, int queueId) {
-        Optional<TopicView> topic = topics.topicOrDeleted(topicId);
+        Optional<TopicView> topic = topics.topicIncludingDeleted(topicId);
         if (topic.isEmpty() || !topic.get().hasQueue(queueId)) {
             return null;
         }
@@ -789,7 +793,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             // The queues of a new topic are empty, so do not look up their end offsets in the store. That lookup could
             // be slow: it would scan all RocksDB tombstones of a deleted topic whose keys sort just before the new
             // topic's.
-            known = new TopicOffsets(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
+            known = new TopicOffsets(topic.queueCount(), topics.wasCreatedSinceLoad(topic) ? 0 : UNKNOWN);
             cache[topic.topicId()] = known;
         }
         byTopicId = cache;

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueIndexCleaner {
 
-    private static final int VISITS_PER_BATCH = 8;
+    private static final int QUEUE_VISITS_PER_BATCH = 8;
     private static final int VISITS_MAX = 128;
-    private static final int KEYS_PER_VISIT = 128;
+    private static final int KEYS_PER_QUEUE_VISIT = 128;
 
     /** Batches grow and become fewer under load, so a large batch gets additional visits. */
     private static final int APPENDED_QUEUES_PER_VISIT = 32;
@@ -28,7 +28,7 @@ final class QueueIndexCleaner {
      * deletion. Many single tombstones slow down scans. Range tombstones are costly too, because RocksDB re-sorts all
      * of them on the first read after each new one.
      */
-    private static final int SINGLE_KEYS_MAX = 16;
+    private static final int SINGLE_KEY_DELETES_MAX = 16;
 
     /**
      * The maximum number of live index keys that a cleanup scan steps over to reach the next queue. Beyond this number,
@@ -47,17 +47,17 @@ final class QueueIndexCleaner {
         boolean test(int topicId, int queueId, ConsecutiveMessageRange range);
     }
 
-    private final TrimPredicate trimmed;
+    private final TrimPredicate isTrimmed;
     /** The queue index key at which the current cleanup pass continues; empty if no pass is in progress. */
-    private Optional<byte[]> position = Optional.empty();
+    private Optional<byte[]> resumeKey = Optional.empty();
     /**
      * Whether another cleanup pass over all queues is needed, because retention deleted more messages during the
      * current pass.
      */
     private boolean anotherPassDue;
 
-    QueueIndexCleaner(TrimPredicate trimmed) {
-        this.trimmed = trimmed;
+    QueueIndexCleaner(TrimPredicate isTrimmed) {
+        this.isTrimmed = isTrimmed;
     }
 
     /**
@@ -65,8 +65,8 @@ final class QueueIndexCleaner {
      * rather than restarted, so that the queues at the end of the key order are not starved.
      */
     void schedulePass() {
-        anotherPassDue = position.isPresent();
-        position = position.or(() -> Optional.of(FIRST_KEY));
+        anotherPassDue = resumeKey.isPresent();
+        resumeKey = resumeKey.or(() -> Optional.of(FIRST_KEY));
     }
 
     /**
@@ -77,14 +77,14 @@ final class QueueIndexCleaner {
      * @param appendedQueues the number of queues to which the batch has appended
      */
     void run(StateStore store, StateStore.Batch batch, int appendedQueues) {
-        for (int visitsLeft = Math.min(VISITS_MAX, VISITS_PER_BATCH + appendedQueues / APPENDED_QUEUES_PER_VISIT);
-                visitsLeft > 0 && position.isPresent(); ) {
+        for (int visitsLeft = Math.min(VISITS_MAX, QUEUE_VISITS_PER_BATCH + appendedQueues / APPENDED_QUEUES_PER_VISIT);
+                visitsLeft > 0 && resumeKey.isPresent(); ) {
             Scan scan = new Scan(visitsLeft);
-            store.scan(Family.QUEUE_INDEX, position.get(), END_KEY, scan);
+            store.scan(Family.QUEUE_INDEX, resumeKey.get(), END_KEY, scan);
             scan.finishedVisits.forEach(visit -> visit.removeKeys(batch));
             scan.visit.removeKeys(batch);
             visitsLeft = scan.visitsLeft;
-            position = scan.visit.nextKey.or(() -> anotherPassDue ? Optional.of(FIRST_KEY) : Optional.empty());
+            resumeKey = scan.visit.nextKey.or(() -> anotherPassDue ? Optional.of(FIRST_KEY) : Optional.empty());
             anotherPassDue &= scan.visit.nextKey.isPresent();
         }
     }
@@ -151,18 +151,18 @@ final class QueueIndexCleaner {
             }
             int topicId = place.getInt(0);
             int queueId = place.getInt(Integer.BYTES);
-            if (!trimmed.test(topicId, queueId, QueueIndexRow.of(key, value).lastRangeBelow(Long.MAX_VALUE))) {
+            if (!isTrimmed.test(topicId, queueId, QueueIndexRow.of(key, value).lastRangeBelow(Long.MAX_VALUE))) {
                 newestKey = null;
                 nextKey = Optional.of(QueueIndex.key(topicId, queueId + 1, 0));
                 return false;
             }
             newestKey = key;
-            nextKey = keysToDelete.size() < KEYS_PER_VISIT ? Optional.empty() : Optional.of(key);
+            nextKey = keysToDelete.size() < KEYS_PER_QUEUE_VISIT ? Optional.empty() : Optional.of(key);
             return nextKey.isEmpty();
         }
 
         void removeKeys(StateStore.Batch batch) {
-            if (keysToDelete.size() <= SINGLE_KEYS_MAX) {
+            if (keysToDelete.size() <= SINGLE_KEY_DELETES_MAX) {
                 keysToDelete.forEach(key -> batch.delete(Family.QUEUE_INDEX, key));
             } else {
                 byte[] last = keysToDelete.get(keysToDelete.size() - 1);

@@ -39,10 +39,10 @@ final class QueueIndexWriteBuffer {
      * @param rowBytes the size at which a buffered index row is written to the store
      * @param journalBytes the maximum size of the journal from which a restart rebuilds the buffer; it bounds memory
      *     use and restart time
-     * @param openRows the maximum number of buffered rows, which bounds memory use when very many queues receive
+     * @param openRowsMax the maximum number of buffered rows, which bounds memory use when very many queues receive
      *     messages
      */
-    record Limits(int rowBytes, long journalBytes, int openRows) {
+    record Limits(int rowBytes, long journalBytes, int openRowsMax) {
         /**
          * The default limits, which allow 21 index records ({@link ConsecutiveMessageRange}s) per row, and about
          * 550,000 records in the whole buffer.
@@ -54,10 +54,10 @@ final class QueueIndexWriteBuffer {
     private static final byte OP_APPEND = 2;
     private static final byte OP_CLOSE = 3;
 
-    private static final int RECORD_HEAD_BYTES = Integer.BYTES + 1 + Long.BYTES;
+    private static final int RECORD_HEADER_BYTES = Integer.BYTES + 1 + Long.BYTES;
     private static final int KEY_BYTES = 20;
-    private static final int LOG_INDEX_AT = 4;
-    private static final int TOPIC_ID_AT = 12;
+    private static final int LOG_INDEX_POSITION = 4;
+    private static final int TOPIC_ID_POSITION = 12;
 
     /**
      * The newest index row of a queue, while it is buffered in memory. Records are appended in place, so that they
@@ -104,7 +104,7 @@ final class QueueIndexWriteBuffer {
             length = 0;
         }
 
-        synchronized void publish() {
+        synchronized void publishToReaders() {
             visibleBaseOffset = baseOffset;
             visibleLength = length;
             // Assign the field only if the array has changed, because each reference write makes the garbage collector
@@ -126,21 +126,21 @@ final class QueueIndexWriteBuffer {
     @SuppressWarnings("ArrayRecordComponent") // Safe, because the array is never compared.
     private record JournalRow(byte[] key, int sizeBytes, List<OpenedRow> opened) {
         long logIndex() {
-            return ByteBuffer.wrap(key).getLong(LOG_INDEX_AT);
+            return ByteBuffer.wrap(key).getLong(LOG_INDEX_POSITION);
         }
     }
 
     private final Limits limits;
     private final StoreWriteBuffer writes;
-    private final Map<Long, OpenRow> queues = new ConcurrentHashMap<>();
+    private final Map<Long, OpenRow> openRowsByQueue = new ConcurrentHashMap<>();
     private final List<OpenRow> dirtyRows = new ArrayList<>();
     private final Deque<JournalRow> journal = new ArrayDeque<>();
     private long journalBytes;
-    private int openRows;
+    private int openRowCount;
 
     // The buffer changes made by the log entry that is being applied. They are persisted as one journal row, so that a
     // restart can rebuild the buffer.
-    private ByteBuffer records = ByteBuffer.allocate(1024);
+    private ByteBuffer journalRecords = ByteBuffer.allocate(1024);
     private final List<OpenedRow> opened = new ArrayList<>();
 
     /**
@@ -154,24 +154,24 @@ final class QueueIndexWriteBuffer {
         this.limits = limits;
         this.writes = writes;
         store.scan(Family.QUEUE_INDEX, key(0, 0, 0), key(Long.MAX_VALUE, 0, 0), (key, value) -> {
-            int topicId = ByteBuffer.wrap(key).getInt(TOPIC_ID_AT);
+            int topicId = ByteBuffer.wrap(key).getInt(TOPIC_ID_POSITION);
             if (topicExists.test(topicId)) {
-                replay(topicId, value);
+                replayJournalRow(topicId, value);
             }
             addToJournal(key, value.length);
-            publish();
+            publishToReaders();
             return true;
         });
     }
 
-    private void replay(int topicId, byte[] value) {
+    private void replayJournalRow(int topicId, byte[] value) {
         ByteBuffer rest = ByteBuffer.wrap(value);
         while (rest.hasRemaining()) {
             OpenRow queue = queue(topicId, rest.getInt());
             byte type = rest.get();
             if (type == OP_OPEN) {
-                drop(queue);
-                open(queue, rest.getLong(), readRange(value, rest));
+                dropRow(queue);
+                startRow(queue, rest.getLong(), readRange(value, rest));
             } else if (type == OP_APPEND) {
                 byte[] run = readRange(value, rest);
                 // While replaying the recovery journal, append this record to the queue's buffered index row. If no row
@@ -181,7 +181,7 @@ final class QueueIndexWriteBuffer {
                 }
                 dirtyRows.add(queue);
             } else if (type == OP_CLOSE) {
-                drop(queue);
+                dropRow(queue);
             } else {
                 throw new IllegalStateException("the journal of the queue index has a record of unknown type " + type);
             }
@@ -196,27 +196,29 @@ final class QueueIndexWriteBuffer {
 
     /** Returns the newest index row of the queue if it is still buffered. All earlier rows are in the store. */
     Optional<QueueIndexRow> openRow(int topicId, int queueId) {
-        OpenRow queue = queues.get(id(topicId, queueId));
+        OpenRow queue = openRowsByQueue.get(queueKey(topicId, queueId));
         return queue == null ? Optional.empty() : queue.visibleRow();
     }
 
     /**
      * Adds an encoded {@link ConsecutiveMessageRange} to the queue's buffered index row. All calls until the next
-     * {@link #endEntry} must be for one topic.
+     * {@link #finishLogEntry} must be for one topic.
      *
      * @param bytesBefore the total size of the queue's earlier messages
      */
     void append(int topicId, int queueId, long baseOffset, long bytesBefore, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
         if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
-            record(queueId, OP_APPEND, run.length).put(run);
+            startJournalRecord(queueId, OP_APPEND, run.length).put(run);
             queue.add(run);
             dirtyRows.add(queue);
         } else {
-            write(queue);
+            writeRow(queue);
             byte[] first = ConsecutiveMessageRange.withBytesBefore(run, bytesBefore);
-            record(queueId, OP_OPEN, first.length).putLong(baseOffset).put(first);
-            open(queue, baseOffset, first);
+            startJournalRecord(queueId, OP_OPEN, first.length)
+                    .putLong(baseOffset)
+                    .put(first);
+            startRow(queue, baseOffset, first);
         }
     }
 
@@ -225,11 +227,11 @@ final class QueueIndexWriteBuffer {
      * the queue directly to the store.
      */
     void close(int topicId, int queueId, long logIndex) {
-        OpenRow queue = queues.get(id(topicId, queueId));
+        OpenRow queue = openRowsByQueue.get(queueKey(topicId, queueId));
         if (queue != null && queue.isOpen()) {
-            write(queue);
-            record(queueId, OP_CLOSE, 0);
-            endEntry(topicId, logIndex);
+            writeRow(queue);
+            startJournalRecord(queueId, OP_CLOSE, 0);
+            finishLogEntry(topicId, logIndex);
         }
     }
 
@@ -237,15 +239,15 @@ final class QueueIndexWriteBuffer {
      * Writes the log entry's changes to the recovery journal, then flushes the oldest buffered rows until the buffer is
      * within its limits.
      */
-    void endEntry(int topicId, long logIndex) {
-        if (records.position() == 0) {
+    void finishLogEntry(int topicId, long logIndex) {
+        if (journalRecords.position() == 0) {
             return;
         }
-        byte[] key = key(logIndex, topicId, records.getInt(0));
-        writes.put(key, Arrays.copyOf(records.array(), records.position()));
-        addToJournal(key, records.position());
-        records.clear();
-        while (journalBytes > limits.journalBytes || openRows > limits.openRows) {
+        byte[] key = key(logIndex, topicId, journalRecords.getInt(0));
+        writes.put(key, Arrays.copyOf(journalRecords.array(), journalRecords.position()));
+        addToJournal(key, journalRecords.position());
+        journalRecords.clear();
+        while (journalBytes > limits.journalBytes || openRowCount > limits.openRowsMax) {
             evictOldestEntry();
         }
     }
@@ -261,7 +263,7 @@ final class QueueIndexWriteBuffer {
             JournalRow oldest = journal.remove();
             for (OpenedRow first : oldest.opened) {
                 if (first.queue.baseOffset == first.baseOffset) {
-                    write(first.queue);
+                    writeRow(first.queue);
                 }
             }
             writes.delete(oldest.key);
@@ -270,9 +272,9 @@ final class QueueIndexWriteBuffer {
     }
 
     void onTopicDeleted(int topicId) {
-        for (OpenRow queue : queues.values()) {
+        for (OpenRow queue : openRowsByQueue.values()) {
             if (queue.topicId == topicId) {
-                drop(queue);
+                dropRow(queue);
             }
         }
     }
@@ -281,54 +283,55 @@ final class QueueIndexWriteBuffer {
      * Makes the changes to the buffered index rows visible to readers. Rows that have left the buffer must already be
      * in the store.
      */
-    void publish() {
+    void publishToReaders() {
         for (OpenRow queue : dirtyRows) {
-            queue.publish();
+            queue.publishToReaders();
             if (!queue.isOpen()) {
-                queues.remove(id(queue.topicId, queue.queueId));
+                openRowsByQueue.remove(queueKey(queue.topicId, queue.queueId));
             }
         }
         dirtyRows.clear();
     }
 
     private OpenRow queue(int topicId, int queueId) {
-        Long id = id(topicId, queueId);
-        OpenRow queue = queues.get(id);
+        Long id = queueKey(topicId, queueId);
+        OpenRow queue = openRowsByQueue.get(id);
         if (queue == null) {
             queue = new OpenRow(topicId, queueId);
-            queues.put(id, queue);
+            openRowsByQueue.put(id, queue);
         }
         return queue;
     }
 
-    private void open(OpenRow queue, long baseOffset, byte[] run) {
+    private void startRow(OpenRow queue, long baseOffset, byte[] run) {
         queue.baseOffset = baseOffset;
         queue.add(run);
-        openRows++;
+        openRowCount++;
         dirtyRows.add(queue);
         opened.add(new OpenedRow(queue, baseOffset));
     }
 
     /** Writes the queue's buffered index row, if any, to the store and removes it from the buffer. */
-    private void write(OpenRow queue) {
+    private void writeRow(OpenRow queue) {
         if (queue.isOpen()) {
             byte[] key = QueueIndex.key(queue.topicId, queue.queueId, queue.baseOffset);
             writes.put(key, Arrays.copyOf(queue.bytes, queue.length));
-            drop(queue);
+            dropRow(queue);
         }
     }
 
-    private void drop(OpenRow queue) {
-        openRows -= queue.isOpen() ? 1 : 0;
+    private void dropRow(OpenRow queue) {
+        openRowCount -= queue.isOpen() ? 1 : 0;
         queue.clear();
         dirtyRows.add(queue);
     }
 
-    private ByteBuffer record(int queueId, byte type, int runBytes) {
-        if (records.remaining() < RECORD_HEAD_BYTES + runBytes) {
-            records = ByteBuffer.allocate(2 * records.capacity() + runBytes).put(records.flip());
+    private ByteBuffer startJournalRecord(int queueId, byte type, int runBytes) {
+        if (journalRecords.remaining() < RECORD_HEADER_BYTES + runBytes) {
+            journalRecords = ByteBuffer.allocate(2 * journalRecords.capacity() + runBytes)
+                    .put(journalRecords.flip());
         }
-        return records.putInt(queueId).put(type);
+        return journalRecords.putInt(queueId).put(type);
     }
 
     private void addToJournal(byte[] key, int sizeBytes) {
@@ -341,7 +344,7 @@ final class QueueIndexWriteBuffer {
      * Combines a topic id and a queue id into a map key. Multiplying by an odd constant keeps the keys distinct, and
      * reduces hash collisions between the queues of different topics.
      */
-    private static Long id(int topicId, int queueId) {
+    private static Long queueKey(int topicId, int queueId) {
         return (topicId * 0x9e3779b1L) << 32 | queueId;
     }
 

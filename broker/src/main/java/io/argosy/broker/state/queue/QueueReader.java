@@ -34,11 +34,11 @@ public final class QueueReader {
      * that are fetched with one disk read. It is lower than the usual limit, {@link #ENTRY_GAP_MAX}, because most bytes
      * of such an entry belong to other queues.
      */
-    private static final long NEAR_MULTI_ENTRIES = 8;
+    private static final long MULTI_QUEUE_ENTRY_GAP_MAX = 8;
 
     private static final int DISK_READ_BYTES = 1 << 20;
 
-    private static final long OPEN_BYTES_MAX = 4 << 20;
+    private static final long BODY_CACHE_BYTES_MAX = 4 << 20;
     private static final long READ_BYTES_MAX = 8 << 20;
 
     /** The estimated heap overhead of each cached value. */
@@ -55,7 +55,7 @@ public final class QueueReader {
     private final LogIndexLruCache<SavedRow> savedRowCache =
             new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + CACHE_OVERHEAD_BYTES);
     private final LogIndexLruCache<ByteBuffer> bodyCache =
-            new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
+            new LogIndexLruCache<>(BODY_CACHE_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
 
     /**
      * Creates a reader of the given log.
@@ -112,8 +112,10 @@ public final class QueueReader {
                         .or(() -> log.cachedEntry(range.logIndex()))
                         .or(() -> entryCache.get(range.logIndex()))
                         .map(entry -> MessageEntry.of(entry, range.firstOrdinal()))
-                        .map(found -> found.isLost() ? savedPayload(range).orElse(found) : found)
-                        .or(() -> savedPayload(range));
+                        .map(found -> found.isLost()
+                                ? readCopySavedFromRetention(range).orElse(found)
+                                : found)
+                        .or(() -> readCopySavedFromRetention(range));
                 if (payload.isEmpty()) {
                     return fetch(range);
                 }
@@ -131,7 +133,7 @@ public final class QueueReader {
             return at >= 0 && at < entries.size() ? Optional.of(entries.get((int) at)) : Optional.empty();
         }
 
-        private Optional<MessageEntry> savedPayload(ConsecutiveMessageRange range) {
+        private Optional<MessageEntry> readCopySavedFromRetention(ConsecutiveMessageRange range) {
             if (!saved.contains(topicId, queueId, range.baseOffset())) {
                 return Optional.empty();
             }
@@ -147,15 +149,16 @@ public final class QueueReader {
 
         private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange range) {
             long index = range.logIndex();
-            long near = range.isMultiQueue() ? NEAR_MULTI_ENTRIES : ENTRY_GAP_MAX;
+            long near = range.isMultiQueue() ? MULTI_QUEUE_ENTRY_GAP_MAX : ENTRY_GAP_MAX;
             boolean nearby =
                     nextIndex + 1 < ranges.size() && ranges.get(nextIndex + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
                         // Copy each log entry out of the shared read buffer. Otherwise one message would keep the whole
                         // buffer alive, while only its own size counts against the memory limits.
-                        List<LogEntry> entries =
-                                found.stream().map(LogEntry::detached).toList();
+                        List<LogEntry> entries = found.stream()
+                                .map(LogEntry::withUnsharedPayload)
+                                .toList();
                         entries.forEach(entry -> entryCache.put(entry.index(), entry));
                         return continueRead(entries);
                     })
@@ -165,7 +168,7 @@ public final class QueueReader {
                         }
                         if (messages.isEmpty()) {
                             // The messages may have been saved and their entry trimmed while the read was waiting.
-                            savedPayload(range).ifPresent(payload -> collectMessages(range, payload));
+                            readCopySavedFromRetention(range).ifPresent(payload -> collectMessages(range, payload));
                         }
                         return messages.isEmpty()
                                 ? CompletableFuture.failedFuture(failure)
@@ -199,7 +202,7 @@ public final class QueueReader {
 
         /** Returns empty if the topic was deleted permanently or the bodies cannot be decompressed. */
         private Optional<CompactBatchExpander> expander(ConsecutiveMessageRange range, CompactBatch batch) {
-            return topics.topicOrDeleted(batch.topicId())
+            return topics.topicIncludingDeleted(batch.topicId())
                     .flatMap(topic ->
                             bodies(range, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
         }

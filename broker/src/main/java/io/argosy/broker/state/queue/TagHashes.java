@@ -18,7 +18,7 @@ public interface TagHashes {
     TagHashes NONE = ordinal -> 0;
 
     /** Computes the hash of each message's FIFO message group (ordering key) in a batch. */
-    static TagHashes ofGroups(PublishBatch batch) {
+    static TagHashes ofMessageGroups(PublishBatch batch) {
         int[] hashes = new int[batch.count()];
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();

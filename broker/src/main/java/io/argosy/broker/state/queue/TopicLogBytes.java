@@ -34,11 +34,11 @@ import java.util.concurrent.atomic.AtomicLongArray;
 final class TopicLogBytes {
 
     // All replicas must use the same limits, so changing one needs a new feature level.
-    private static final int SECTIONS = 64;
+    private static final int TARGET_SECTION_COUNT = 64;
     private static final long SECTION_BYTES_MIN = 64 << 10;
     private static final int PAGE_TOPICS_MAX = 32;
 
-    private static final byte[] PREFIX = "log-bytes:".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_PREFIX = "log-bytes:".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
     private static final int TOPIC_BYTES = Integer.BYTES + Long.BYTES;
 
@@ -110,7 +110,7 @@ final class TopicLogBytes {
     private final Deque<Row> pages = new ArrayDeque<>();
     private long pagesBytes;
     private long totalBytes;
-    private volatile AtomicLongArray byTopicId = new AtomicLongArray(0);
+    private volatile AtomicLongArray bytesByTopicId = new AtomicLongArray(0);
 
     // The changes that are not yet written to the store.
     private final List<Row> dirtyRows = new ArrayList<>();
@@ -127,9 +127,9 @@ final class TopicLogBytes {
         removedRows.clear();
         pagesBytes = 0;
         totalBytes = 0;
-        byTopicId = new AtomicLongArray(0);
+        bytesByTopicId = new AtomicLongArray(0);
         store.scan(Family.META, key(0), key(Long.MAX_VALUE), (key, value) -> {
-            Row row = Row.decode(ByteBuffer.wrap(key).getLong(PREFIX.length), ByteBuffer.wrap(value));
+            Row row = Row.decode(ByteBuffer.wrap(key).getLong(KEY_PREFIX.length), ByteBuffer.wrap(value));
             (row.isSection ? sections : pages).add(row);
             pagesBytes += row.isSection ? 0 : Arrays.stream(row.bytes).sum();
             for (int i = 0; i < row.topicCount; i++) {
@@ -141,7 +141,7 @@ final class TopicLogBytes {
 
     /** Returns the topic's bytes in the untrimmed log. */
     long of(int topicId) {
-        AtomicLongArray totals = byTopicId;
+        AtomicLongArray totals = bytesByTopicId;
         return topicId < totals.length() ? totals.get(topicId) : 0;
     }
 
@@ -161,7 +161,7 @@ final class TopicLogBytes {
         markChanged(page);
         addToTotals(topicId, sizeBytes);
         pagesBytes += sizeBytes;
-        if (pagesBytes >= Math.max(SECTION_BYTES_MIN, totalBytes / SECTIONS)) {
+        if (pagesBytes >= Math.max(SECTION_BYTES_MIN, totalBytes / TARGET_SECTION_COUNT)) {
             mergePages();
         }
     }
@@ -222,14 +222,14 @@ final class TopicLogBytes {
     }
 
     private void addToTotals(int topicId, long bytes) {
-        AtomicLongArray totals = byTopicId;
+        AtomicLongArray totals = bytesByTopicId;
         if (topicId >= totals.length()) {
             AtomicLongArray longer = new AtomicLongArray(2 * topicId + 1);
             for (int i = 0; i < totals.length(); i++) {
                 longer.setPlain(i, totals.getPlain(i));
             }
             totals = longer;
-            byTopicId = longer;
+            bytesByTopicId = longer;
         }
         totals.setRelease(topicId, totals.getPlain(topicId) + bytes);
         totalBytes += bytes;
@@ -248,8 +248,8 @@ final class TopicLogBytes {
     }
 
     private static byte[] key(long number) {
-        return ByteBuffer.allocate(PREFIX.length + Long.BYTES)
-                .put(PREFIX)
+        return ByteBuffer.allocate(KEY_PREFIX.length + Long.BYTES)
+                .put(KEY_PREFIX)
                 .putLong(number)
                 .array();
     }

@@ -12,16 +12,16 @@ final class TopicOffsets {
     static final long UNKNOWN = -1;
 
     /** The number of neighboring queues whose new minimum offsets are read with one scan. */
-    static final int BLOCK_QUEUES = 64;
+    static final int QUEUES_PER_BLOCK = 64;
 
     /**
      * For each queue, the offset after the last message that readers can see; {@link #UNKNOWN} until it is first
      * needed.
      */
-    final AtomicLongArray visibleEnds;
+    final AtomicLongArray visibleEndOffsets;
 
-    /** For each queue, the total size of the messages below {@link #visibleEnds}; known whenever that offset is. */
-    final AtomicLongArray visibleBytes;
+    /** For each queue, the total size of the messages below {@link #visibleEndOffsets}; known whenever that offset is. */
+    final AtomicLongArray visibleCumulativeBytes;
 
     final AtomicLong appendedBytes = new AtomicLong();
 
@@ -33,7 +33,7 @@ final class TopicOffsets {
 
     final AtomicLongArray minOffsetGeneration;
 
-    /** For each block of {@link #BLOCK_QUEUES} queues, the generation of the last trim after which it was scanned. */
+    /** For each block of {@link #QUEUES_PER_BLOCK} queues, the generation of the last trim after which it was scanned. */
     final AtomicLongArray blockGeneration;
 
     /** For each queue, a message that is or was the first retained one; null if none is known. */
@@ -41,12 +41,12 @@ final class TopicOffsets {
 
     /**
      * The offset after the last applied message, including messages that readers cannot see yet; applier thread
-     * only. Invariant: {@code nextOffsets >= visibleEnds}.
+     * only. Invariant: {@code nextOffsets >= visibleEndOffsets}.
      */
     final long[] nextOffsets;
 
     /** For each queue, the total size of the messages below {@link #nextOffsets}; valid whenever that offset is known. */
-    final long[] nextBytes;
+    final long[] nextCumulativeBytes;
 
     /** For each queue, whether the batch of log entries that is being applied has appended to it. */
     final boolean[] dirty;
@@ -58,19 +58,19 @@ final class TopicOffsets {
      *     first use
      */
     TopicOffsets(int queueCount, long end) {
-        visibleEnds = new AtomicLongArray(queueCount);
+        visibleEndOffsets = new AtomicLongArray(queueCount);
         minOffsets = new AtomicLongArray(queueCount);
         minOffsetGeneration = new AtomicLongArray(queueCount);
-        blockGeneration = new AtomicLongArray(queueCount / BLOCK_QUEUES + 1);
+        blockGeneration = new AtomicLongArray(queueCount / QUEUES_PER_BLOCK + 1);
         firstMessages = new AtomicReferenceArray<>(queueCount);
-        visibleBytes = new AtomicLongArray(queueCount);
+        visibleCumulativeBytes = new AtomicLongArray(queueCount);
         nextOffsets = new long[queueCount];
-        nextBytes = new long[queueCount];
+        nextCumulativeBytes = new long[queueCount];
         dirty = new boolean[queueCount];
         Arrays.fill(nextOffsets, end);
         for (int i = 0; i < queueCount; i++) {
-            visibleEnds.set(i, end);
-            visibleBytes.set(i, end);
+            visibleEndOffsets.set(i, end);
+            visibleCumulativeBytes.set(i, end);
         }
     }
 
@@ -81,9 +81,9 @@ final class TopicOffsets {
     TopicOffsets resizedCopy(int queueCount) {
         TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
         for (int i = 0; i < nextOffsets.length; i++) {
-            more.visibleEnds.set(i, visibleEnds.get(i));
-            more.visibleBytes.set(i, visibleBytes.get(i));
-            more.nextBytes[i] = nextBytes[i];
+            more.visibleEndOffsets.set(i, visibleEndOffsets.get(i));
+            more.visibleCumulativeBytes.set(i, visibleCumulativeBytes.get(i));
+            more.nextCumulativeBytes[i] = nextCumulativeBytes[i];
             // The generation comes first, or a concurrent update could mark the old minimum as current.
             more.minOffsetGeneration.set(i, minOffsetGeneration.get(i));
             more.minOffsets.set(i, minOffsets.get(i));

@@ -29,7 +29,7 @@ import java.util.Set;
 public record ConditionalEnqueueApplier(
         TopicTable topics,
         QueueIndex queues,
-        ConsumerGroupTable progress,
+        ConsumerGroupTable groupTable,
         PendingMessageTable pending,
         PublishApplier publishApplier,
         FeatureLevel features)
@@ -69,23 +69,23 @@ public record ConditionalEnqueueApplier(
     public void reload(StateStore store) {}
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         ConditionalEnqueue release = ConditionalEnqueue.decode(payload);
         PublishBatch batch = release.messages();
         if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
-            return atomicSend(together, batch, entry, entryTimeMillis);
+            return applyAtomicSend(together, batch, entry, entryTimeMillis);
         }
         Optional<TopicView> topic =
-                topics.topicOrDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+                topics.topicIncludingDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         if (release.cause() instanceof ConditionalEnqueue.PendingDue due) {
-            return deliver(due, batch, topic, entry, entryTimeMillis);
+            return enqueueDueMessages(due, batch, topic, entry, entryTimeMillis);
         }
         // This command moves a message into or out of a dead-letter queue. Reject it if the target topic is deleted:
         // the original would be acknowledged, and its copy lost with the topic.
         if (topic.isEmpty() || topic.get().isDeleted()) {
             return Outcome.NO_SUCH_QUEUE;
         }
-        if (!progress.ackLeased(release.cause().movedMessage().orElseThrow())) {
+        if (!groupTable.ackLeasedMessage(release.cause().movedMessage().orElseThrow())) {
             return Outcome.NO_CAUSE;
         }
         append(topic.get(), batch, 0, batch.count(), entry, entryTimeMillis);
@@ -96,9 +96,9 @@ public record ConditionalEnqueueApplier(
      * Applies an atomic send, which publishes to several queues and acknowledges input messages. All preconditions are
      * checked before any state changes, so it takes effect entirely or not at all.
      */
-    private AtomicSendResult atomicSend(
+    private AtomicSendResult applyAtomicSend(
             ConditionalEnqueue.AtomicSend together, PublishBatch batch, LogEntry entry, long entryTimeMillis) {
-        List<MessageLocation> before = publishApplier.findStored(batch, together.targets(), entryTimeMillis);
+        List<MessageLocation> before = publishApplier.findStoredLocations(batch, together.targets(), entryTimeMillis);
         if (before.size() == batch.count()) {
             return new AtomicSendResult(Outcome.DONE, before);
         }
@@ -108,12 +108,12 @@ public record ConditionalEnqueueApplier(
         if (!together.targets().stream().allMatch(this::queueExists)) {
             return new AtomicSendResult(Outcome.NO_SUCH_QUEUE, List.of());
         }
-        if (!together.acked().stream().allMatch(progress::hasLease)) {
+        if (!together.ackedMessages().stream().allMatch(groupTable::hasLease)) {
             return new AtomicSendResult(Outcome.NO_CAUSE, List.of());
         }
-        together.acked().forEach(progress::ackLeased);
+        together.ackedMessages().forEach(groupTable::ackLeasedMessage);
         return new AtomicSendResult(
-                Outcome.DONE, publishApplier.storeAtomic(batch, together.targets(), entry, entryTimeMillis));
+                Outcome.DONE, publishApplier.storeAtomicSend(batch, together.targets(), entry, entryTimeMillis));
     }
 
     private boolean queueExists(ConditionalEnqueue.QueueTarget place) {
@@ -127,7 +127,7 @@ public record ConditionalEnqueueApplier(
      * the topic was deleted permanently, the messages are dropped. A soft-deleted topic still receives them, because it
      * may be restored.
      */
-    private Outcome deliver(
+    private Outcome enqueueDueMessages(
             ConditionalEnqueue.PendingDue due,
             PublishBatch batch,
             Optional<TopicView> topic,
@@ -149,9 +149,11 @@ public record ConditionalEnqueueApplier(
             TopicView topic, PublishBatch batch, int first, int count, LogEntry entry, long entryTimeMillis) {
         // Index the messages' ordering keys only if the feature level shows that all replicas support this. Older
         // broker versions do not index them for this command, and all replicas must build the same index.
-        TagHashes groups =
-                topic.isFifo() && features.isOn(Feature.ATOMIC_SEND) ? TagHashes.ofGroups(batch) : TagHashes.NONE;
-        int sizeBytes = EntryShares.ofMessages(EntryShares.entryBytes(entry, features), batch, first, count);
+        TagHashes groups = topic.isFifo() && features.isOn(Feature.ATOMIC_SEND)
+                ? TagHashes.ofMessageGroups(batch)
+                : TagHashes.NONE;
+        int sizeBytes =
+                EntryShares.bytesAttributedToMessages(EntryShares.entryBytes(entry, features), batch, first, count);
         queues.append(
                 topic,
                 batch.queueId(),
@@ -165,5 +167,5 @@ public record ConditionalEnqueueApplier(
     }
 
     @Override
-    public void index(StateStore.Batch batch) {}
+    public void writeChanges(StateStore.Batch batch) {}
 }

@@ -1,6 +1,6 @@
 package io.argosy.broker.state.restore;
 
-import io.argosy.broker.state.backup.BackupState.Fork;
+import io.argosy.broker.state.backup.BackupState.TimelineFork;
 import io.argosy.broker.state.backup.BackupTable;
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.MarkRestored;
@@ -32,14 +32,14 @@ public final class RestoreApplier implements CommandApplier {
 
     private static final byte[] KEY = "restores".getBytes(StandardCharsets.US_ASCII);
 
-    private final ConsumerGroupTable progress;
+    private final ConsumerGroupTable groupTable;
     private final BackupTable backup;
     private volatile TicketNumbering tickets = TicketNumbering.UNCHANGED;
     private volatile long expiryResumesMillis;
     private boolean changed;
 
-    public RestoreApplier(StateStore store, ConsumerGroupTable progress, BackupTable backup) {
-        this.progress = progress;
+    public RestoreApplier(StateStore store, ConsumerGroupTable groupTable, BackupTable backup) {
+        this.groupTable = groupTable;
         this.backup = backup;
         reload(store);
     }
@@ -50,7 +50,7 @@ public final class RestoreApplier implements CommandApplier {
         expiryResumesMillis = stored.getLong();
         TicketNumbering loaded = TicketNumbering.UNCHANGED;
         while (stored.hasRemaining()) {
-            loaded = loaded.with(new TicketNumbering.Skip(stored.getLong(), stored.getLong()));
+            loaded = loaded.withSkip(new TicketNumbering.Skip(stored.getLong(), stored.getLong()));
         }
         tickets = loaded;
         changed = false;
@@ -74,30 +74,30 @@ public final class RestoreApplier implements CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         MarkRestored command = MarkRestored.decode(payload);
         long lastRestoredIndex = entry.index() - 1;
         // Invalidate all receipt handles (tokens for acknowledging a delivery) that were issued before the restore.
         // Each handle contains a number whose upper 32 bits are the Raft term in which it was issued. This entry's term
         // is higher than all those terms.
-        progress.invalidateHandles(entry.term() << 32, entryTimeMillis);
-        progress.renewFilters(entryTimeMillis);
-        tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));
+        groupTable.invalidateReceiptHandles(entry.term() << 32, entryTimeMillis);
+        groupTable.renewFilters(entryTimeMillis);
+        tickets = tickets.withSkip(new TicketNumbering.Skip(lastRestoredIndex, command.pendingMessageTicketShift()));
         expiryResumesMillis = entryTimeMillis + EXPIRY_SUSPENSION.toMillis();
         backup.onRestored(
-                command.continuedTimeline().map(timeline -> new Fork(timeline, lastRestoredIndex, true)),
+                command.continuedTimeline().map(timeline -> new TimelineFork(timeline, lastRestoredIndex, true)),
                 entryTimeMillis);
         changed = true;
         return NO_RESULT;
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         if (changed) {
             changed = false;
             ByteBuffer value =
                     ByteBuffer.allocate(8 + 16 * tickets.skips().size()).putLong(expiryResumesMillis);
-            tickets.skips().forEach(skip -> value.putLong(skip.afterIndex()).putLong(skip.indexes()));
+            tickets.skips().forEach(skip -> value.putLong(skip.afterIndex()).putLong(skip.skippedIndexCount()));
             batch.put(Family.META, KEY, value.array());
         }
     }

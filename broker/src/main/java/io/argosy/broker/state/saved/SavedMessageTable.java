@@ -31,9 +31,9 @@ public final class SavedMessageTable {
     private record QueueKey(int topicId, int queueId) {}
 
     /** The state that readers see. A snapshot replaces it as a whole. */
-    private record Visible(Map<QueueKey, SavedQueue> queues, Map<Integer, Long> bytesByTopic) {
+    private record PublishedView(Map<QueueKey, SavedQueue> queues, Map<Integer, Long> bytesByTopic) {
 
-        Visible() {
+        PublishedView() {
             this(new ConcurrentHashMap<>(), new ConcurrentHashMap<>());
         }
 
@@ -50,14 +50,14 @@ public final class SavedMessageTable {
     }
 
     private final StateStore store;
-    private volatile Visible visible = new Visible();
+    private volatile PublishedView visible = new PublishedView();
 
     // Only the applier thread uses the following fields.
     /** The saved queues by topic id and queue id, including changes that are not written to the store yet. */
-    private final Map<Integer, Map<Integer, SavedQueue>> current = new HashMap<>();
+    private final Map<Integer, Map<Integer, SavedQueue>> queuesByTopicId = new HashMap<>();
 
     private final Set<QueueKey> dirtyQueues = new HashSet<>();
-    private final StoreWriteBuffer rows = new StoreWriteBuffer(Family.SAVED);
+    private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.SAVED);
 
     public SavedMessageTable(StateStore store) {
         this.store = store;
@@ -129,20 +129,20 @@ public final class SavedMessageTable {
      * Returns the change that releases a queue's saved messages below the offset, in whole rows; empty if no row lies
      * entirely below it. May block on disk I/O.
      */
-    public Optional<ReleaseSavedMessages.Release> releaseBelow(SavedQueue queue, long offset) {
+    public Optional<ReleaseSavedMessages.Release> planReleaseBelow(SavedQueue queue, long offset) {
         if (offset <= queue.firstOffset()) {
             return Optional.empty();
         }
         if (offset >= queue.endOffset()) {
-            return Optional.of(release(queue, queue.endOffset(), queue.bytes()));
+            return Optional.of(newRelease(queue, queue.endOffset(), queue.bytes()));
         }
         return read(queue.topicId(), queue.queueId(), offset, offset + 1, 1).stream()
                 .filter(row -> row.firstOffset() > queue.firstOffset())
-                .map(row -> release(queue, row.firstOffset(), row.bytesBefore() - queue.releasedBytes()))
+                .map(row -> newRelease(queue, row.firstOffset(), row.bytesBefore() - queue.releasedBytes()))
                 .findFirst();
     }
 
-    private static ReleaseSavedMessages.Release release(SavedQueue queue, long toOffset, long bytes) {
+    private static ReleaseSavedMessages.Release newRelease(SavedQueue queue, long toOffset, long bytes) {
         return new ReleaseSavedMessages.Release(queue.topicId(), queue.queueId(), queue.firstOffset(), toOffset, bytes);
     }
 
@@ -167,7 +167,7 @@ public final class SavedMessageTable {
     private boolean save(SaveMessages.QueuePart part, long trimIndex, long nextOffset) {
         int topicId = part.topicId();
         int queueId = part.queueId();
-        Optional<SavedQueue> before = current(topicId, queueId);
+        Optional<SavedQueue> before = findIncludingUnwritten(topicId, queueId);
         // A range must not begin with a trimmed message. That message would reappear after readers saw it deleted.
         boolean fits = before.isPresent()
                 ? before.get().endOffset() == part.firstOffset()
@@ -183,17 +183,17 @@ public final class SavedMessageTable {
                     new SavedRow(topicId, queueId, end, end + each.count(), releasedBytes + bytes, each.payload());
             end = row.endOffset();
             bytes += each.payload().sizeBytes();
-            rows.put(SavedRow.key(topicId, queueId, end), row.encode());
+            pendingWrites.put(SavedRow.key(topicId, queueId, end), row.encode());
         }
         long first = before.map(SavedQueue::firstOffset).orElse(part.firstOffset());
-        long nextLogIndex = end == nextOffset ? SavedQueue.NO_NEXT : part.nextLogIndex();
+        long nextLogIndex = end == nextOffset ? SavedQueue.NO_NEXT_LOG_INDEX : part.nextLogIndex();
         put(new SavedQueue(topicId, queueId, first, end, releasedBytes, bytes, nextLogIndex));
         return true;
     }
 
     public void release(ReleaseSavedMessages command) {
         for (ReleaseSavedMessages.Release release : command.releases()) {
-            current(release.topicId(), release.queueId())
+            findIncludingUnwritten(release.topicId(), release.queueId())
                     .filter(queue -> queue.firstOffset() == release.fromOffset())
                     .ifPresent(queue -> release(queue, release));
         }
@@ -202,7 +202,7 @@ public final class SavedMessageTable {
     private void release(SavedQueue queue, ReleaseSavedMessages.Release release) {
         int topicId = queue.topicId();
         int queueId = queue.queueId();
-        rows.deleteRange(
+        pendingWrites.deleteRange(
                 SavedRow.key(topicId, queueId, queue.firstOffset() + 1),
                 SavedRow.key(topicId, queueId, release.toOffset() + 1));
         if (release.toOffset() < queue.endOffset()) {
@@ -216,7 +216,7 @@ public final class SavedMessageTable {
                     queue.nextLogIndex()));
             return;
         }
-        current.computeIfPresent(topicId, (id, queues) -> {
+        queuesByTopicId.computeIfPresent(topicId, (id, queues) -> {
             queues.remove(queueId);
             return queues.isEmpty() ? null : queues;
         });
@@ -225,9 +225,9 @@ public final class SavedMessageTable {
 
     /** Records that a log entry has appended messages to a queue. */
     public void onAppended(int topicId, int queueId, long logIndex) {
-        if (!current.isEmpty()) {
-            current(topicId, queueId)
-                    .filter(queue -> queue.nextLogIndex() == SavedQueue.NO_NEXT)
+        if (!queuesByTopicId.isEmpty()) {
+            findIncludingUnwritten(topicId, queueId)
+                    .filter(queue -> queue.nextLogIndex() == SavedQueue.NO_NEXT_LOG_INDEX)
                     .ifPresent(queue -> put(queue.withNextLogIndex(logIndex)));
         }
     }
@@ -238,7 +238,7 @@ public final class SavedMessageTable {
      */
     public long maxTrimIndex(long wantedIndex) {
         long index = wantedIndex;
-        for (Map<Integer, SavedQueue> queues : current.values()) {
+        for (Map<Integer, SavedQueue> queues : queuesByTopicId.values()) {
             for (SavedQueue queue : queues.values()) {
                 index = Math.min(index, queue.nextLogIndex() - 1);
             }
@@ -248,29 +248,29 @@ public final class SavedMessageTable {
 
     /** Deletes the saved messages of a purged topic. */
     public void onTopicDeleted(int topicId) {
-        Map<Integer, SavedQueue> queues = current.remove(topicId);
+        Map<Integer, SavedQueue> queues = queuesByTopicId.remove(topicId);
         if (queues != null) {
             queues.keySet().forEach(queueId -> dirtyQueues.add(new QueueKey(topicId, queueId)));
-            rows.deleteRange(SavedRow.key(topicId, 0, 0), SavedRow.key(topicId + 1, 0, 0));
+            pendingWrites.deleteRange(SavedRow.key(topicId, 0, 0), SavedRow.key(topicId + 1, 0, 0));
         }
     }
 
-    private Optional<SavedQueue> current(int topicId, int queueId) {
-        Map<Integer, SavedQueue> queues = current.get(topicId);
+    private Optional<SavedQueue> findIncludingUnwritten(int topicId, int queueId) {
+        Map<Integer, SavedQueue> queues = queuesByTopicId.get(topicId);
         return queues == null ? Optional.empty() : Optional.ofNullable(queues.get(queueId));
     }
 
     private void put(SavedQueue queue) {
-        current.computeIfAbsent(queue.topicId(), id -> new HashMap<>()).put(queue.queueId(), queue);
+        queuesByTopicId.computeIfAbsent(queue.topicId(), id -> new HashMap<>()).put(queue.queueId(), queue);
         dirtyQueues.add(new QueueKey(queue.topicId(), queue.queueId()));
     }
 
     /** Adds the changes since the last call of {@link #visible} to the store's write batch. */
-    public void index(StateStore.Batch batch) {
-        rows.drainTo(batch);
+    public void writeChanges(StateStore.Batch batch) {
+        pendingWrites.drainTo(batch);
         for (QueueKey key : dirtyQueues) {
             byte[] storeKey = SavedQueue.key(key.topicId, key.queueId);
-            current(key.topicId, key.queueId)
+            findIncludingUnwritten(key.topicId, key.queueId)
                     .ifPresentOrElse(
                             queue -> batch.put(Family.META, storeKey, queue.encode()),
                             () -> batch.delete(Family.META, storeKey));
@@ -280,16 +280,16 @@ public final class SavedMessageTable {
     /** Shows the changes to readers, once they are in the store. */
     public void visible() {
         if (!dirtyQueues.isEmpty()) {
-            dirtyQueues.forEach(key -> visible.set(key, current(key.topicId, key.queueId)));
+            dirtyQueues.forEach(key -> visible.set(key, findIncludingUnwritten(key.topicId, key.queueId)));
             dirtyQueues.clear();
         }
     }
 
     /** Discards the in-memory state and loads it from the store. */
     public void reload() {
-        current.clear();
-        rows.clear();
-        Visible loaded = new Visible();
+        queuesByTopicId.clear();
+        pendingWrites.clear();
+        PublishedView loaded = new PublishedView();
         store.scan(Family.META, SavedQueue.key(0, 0), SavedQueue.key(Integer.MAX_VALUE, 0), (key, value) -> {
             SavedQueue queue = SavedQueue.decode(key, value);
             put(queue);

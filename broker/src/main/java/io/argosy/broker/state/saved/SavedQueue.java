@@ -7,13 +7,13 @@ import java.nio.ByteBuffer;
  *
  * @param releasedBytes the bytes of the messages that were saved before {@code firstOffset} and have been released
  * @param bytes the bytes of the saved messages
- * @param nextLogIndex a lower bound for the log index of the message at {@code endOffset}, or {@link #NO_NEXT} if the
+ * @param nextLogIndex a lower bound for the log index of the message at {@code endOffset}, or {@link #NO_NEXT_LOG_INDEX} if the
  *     queue has no such message yet. A trim stops before this index
  */
 public record SavedQueue(
         int topicId, int queueId, long firstOffset, long endOffset, long releasedBytes, long bytes, long nextLogIndex) {
 
-    public static final long NO_NEXT = Long.MAX_VALUE;
+    public static final long NO_NEXT_LOG_INDEX = Long.MAX_VALUE;
 
     private static final byte KEY_PREFIX = 7;
 

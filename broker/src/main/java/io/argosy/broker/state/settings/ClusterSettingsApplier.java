@@ -60,7 +60,7 @@ public final class ClusterSettingsApplier implements CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         ReplaceClusterSettings next = ReplaceClusterSettings.decode(payload);
         long known = current.map(settings -> settings.version().version()).orElse(0L);
         if ((next.baseVersion() != ReplaceClusterSettings.NO_BASE_VERSION && next.baseVersion() != known)
@@ -74,7 +74,7 @@ public final class ClusterSettingsApplier implements CommandApplier {
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         if (changed) {
             changed = false;
             notifyPending = true;

@@ -33,14 +33,14 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      *
      * @param nextCursor the cursor for the next page; empty on the last page
      */
-    public record Page(List<Command> copies, String nextCursor) {}
+    public record Page(List<Command> settingsCommands, String nextCursor) {}
 
     /**
      * Returns a counter that changes whenever the settings of a topic or consumer group change; it is not persisted.
-     * Read it before calling {@link #page}, so that a concurrent change is noticed later.
+     * Read it before calling {@link #readPage}, so that a concurrent change is noticed later.
      */
     public long revision() {
-        return topics.settingsChanges() + groups.settingsChanges();
+        return topics.settingsChangeCount() + groups.settingsChangeCount();
     }
 
     /**
@@ -51,7 +51,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      * @param withReserves whether to include the reserves of topics. Both broker groups must have feature level 16: a
      *     lower one can neither read a reserve nor know that a topic has none
      */
-    public Page page(String after, boolean withReserves) {
+    public Page readPage(String after, boolean withReserves) {
         Stream<Map.Entry<String, Command>> ofGroups = groups.groups().stream()
                 .map(name -> new ConfigureConsumerGroup(0, name, groups.settings(name), true))
                 .filter(copy -> !copy.settings().equals(ConsumerGroupSettings.NONE))
@@ -87,7 +87,8 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
             ConfigureTopic theirs = ConfigureTopic.decode(copy);
             // A shortened retention takes effect only after a grace period. Start that period afresh in this broker
             // group, which may have been offline while the period elapsed in the other broker groups.
-            TopicSettings settings = theirs.settings().withGrace(RetentionGracePeriod.forAnHour(nowMillis));
+            TopicSettings settings =
+                    theirs.settings().withRetentionGracePeriod(RetentionGracePeriod.forAnHour(nowMillis));
             return topics.topic(theirs.name())
                     .filter(own -> theirs.settings().isNewerThan(own.sharedSettings()))
                     .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));

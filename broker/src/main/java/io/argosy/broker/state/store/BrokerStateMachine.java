@@ -36,7 +36,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     private final StateStore store;
     private final List<CommandApplier> appliers;
-    private final Map<Command.Kind, CommandApplier> byKind = new EnumMap<>(Command.Kind.class);
+    private final Map<Command.Kind, CommandApplier> appliersByKind = new EnumMap<>(Command.Kind.class);
     private final List<Consumer<RoleChange>> roleListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<List<LogEntry>>> applyListeners = new CopyOnWriteArrayList<>();
     private volatile LongSupplier oldestNeededIndex = () -> Long.MAX_VALUE;
@@ -70,15 +70,15 @@ public final class BrokerStateMachine implements StateMachine {
         this.appliers = List.copyOf(appliers);
         for (CommandApplier applier : appliers) {
             for (Command.Kind kind : applier.kinds()) {
-                if (byKind.put(kind, applier) != null) {
+                if (appliersByKind.put(kind, applier) != null) {
                     throw new IllegalArgumentException("two appliers for " + kind);
                 }
             }
         }
-        loadPosition();
+        loadAppliedPosition();
     }
 
-    private void loadPosition() {
+    private void loadAppliedPosition() {
         appliedIndex = store.appliedIndex();
         storedTimeMillis = store.get(Family.META, TIME_KEY)
                 .map(value -> ByteBuffer.wrap(value).getLong())
@@ -96,20 +96,20 @@ public final class BrokerStateMachine implements StateMachine {
         store.restore(directory);
         pendingBatch.ifPresent(StateStore.Batch::close);
         pendingBatch = Optional.empty();
-        loadPosition();
-        subtractFlushed(unflushedBytes);
+        loadAppliedPosition();
+        subtractFlushedBytes(unflushedBytes);
         for (CommandApplier applier : appliers) {
             applier.reload(store);
         }
     }
 
     @Override
-    public long durableBytes() {
+    public long sizeOnDiskBytes() {
         return store.durableBytes();
     }
 
     @Override
-    public Optional<CheckedFile> checkFileAfter(String name) {
+    public Optional<CheckedFile> verifyNextStateFile(String name) {
         return store.checkFileAfter(name);
     }
 
@@ -145,7 +145,7 @@ public final class BrokerStateMachine implements StateMachine {
             return;
         }
         onSpaceRecovered();
-        subtractFlushed(flushing);
+        subtractFlushedBytes(flushing);
     }
 
     @Override
@@ -184,11 +184,11 @@ public final class BrokerStateMachine implements StateMachine {
         }
     }
 
-    private synchronized void subtractFlushed(long bytes) {
+    private synchronized void subtractFlushedBytes(long bytes) {
         unflushedBytes -= bytes;
     }
 
-    private synchronized void addUnflushed(long bytes) {
+    private synchronized void addUnflushedBytes(long bytes) {
         unflushedBytes += bytes;
     }
 
@@ -201,7 +201,7 @@ public final class BrokerStateMachine implements StateMachine {
         do {
             write(pendingBatch.orElseGet(() -> applyInMemory(entries)));
         } while (appliedInMemoryCount < entries.size());
-        addUnflushed(entries.stream().mapToLong(LogEntry::frameBytes).sum());
+        addUnflushedBytes(entries.stream().mapToLong(LogEntry::frameBytes).sum());
         applyListeners.forEach(listener -> listener.accept(entries));
     }
 
@@ -233,12 +233,12 @@ public final class BrokerStateMachine implements StateMachine {
                 throw new IllegalStateException(
                         "entry " + entry.index() + " does not follow applied index " + appliedIndex);
             }
-            results.add(sequence(entry));
+            results.add(applyEntry(entry));
             appliedIndex = entry.index();
         }
         StateStore.Batch batch = store.newBatch();
         for (CommandApplier applier : appliers) {
-            applier.index(batch);
+            applier.writeChanges(batch);
         }
         if (entryTimeMillis != storedTimeMillis) {
             storedTimeMillis = entryTimeMillis;
@@ -250,19 +250,19 @@ public final class BrokerStateMachine implements StateMachine {
         return batch;
     }
 
-    private Object sequence(LogEntry entry) {
+    private Object applyEntry(LogEntry entry) {
         if (entry.type() != EntryType.COMMAND) {
             return CommandApplier.NO_RESULT;
         }
         try {
             ByteBuffer payload = entry.payload();
             Command.Kind kind = Command.kindOf(payload);
-            CommandApplier applier = byKind.get(kind);
+            CommandApplier applier = appliersByKind.get(kind);
             if (applier == null) {
                 throw new IllegalStateException("no applier for " + kind);
             }
             entryTimeMillis = Math.max(entryTimeMillis, Command.timestampMillisOf(payload));
-            Object result = applier.sequence(entry, payload, entryTimeMillis);
+            Object result = applier.applyInMemory(entry, payload, entryTimeMillis);
             batchEnded = applier.endsBatch();
             return result;
         } catch (StoreClosedException e) {
@@ -309,7 +309,7 @@ public final class BrokerStateMachine implements StateMachine {
     }
 
     @Override
-    public void roleChanged(RoleChange change) {
+    public void onRoleChanged(RoleChange change) {
         roleListeners.forEach(listener -> listener.accept(change));
     }
 }

@@ -9,7 +9,7 @@ import java.util.Set;
  * A component of the state machine that applies certain kinds of command. It must be deterministic: it reads only the
  * log entry, the entry's timestamp and replicated state (R59). All methods run on the applier thread. An
  * implementation's constructor loads the persisted state, and every entry after {@link StateStore#appliedIndex()} is
- * then replayed through {@link #sequence}.
+ * then replayed through {@link #applyInMemory}.
  */
 public interface CommandApplier {
 
@@ -25,7 +25,7 @@ public interface CommandApplier {
     void reload(StateStore store);
 
     /**
-     * Applies one log entry to the in-memory state. Entries arrive in commit order. Afterwards, {@link #index} persists
+     * Applies one log entry to the in-memory state. Entries arrive in commit order. Afterwards, {@link #writeChanges} persists
      * the changes and {@link #publishChanges} shows them to readers.
      *
      * @param payload the entry's whole payload including its header, from position to limit; read-only
@@ -33,7 +33,7 @@ public interface CommandApplier {
      * @return the result for the code that proposed the entry, which knows the result's type
      * @throws RuntimeException for bytes that no broker version could have proposed; this stops the replica
      */
-    Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis);
+    Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis);
 
     /**
      * Returns whether the entry that this applier has just applied must be written and made visible before the next
@@ -45,9 +45,9 @@ public interface CommandApplier {
 
     /**
      * Adds the in-memory changes to the store's write batch. Called once per batch of log entries, after
-     * {@link #sequence} has been called for each of them.
+     * {@link #applyInMemory} has been called for each of them.
      */
-    void index(StateStore.Batch batch);
+    void writeChanges(StateStore.Batch batch);
 
     /**
      * Makes the changes of a batch of log entries visible and wakes waiting readers, once the changes are in the store.

@@ -67,7 +67,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStateStore implements StateStore {
 
-    private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] APPLIED_INDEX_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
 
     /** The recovery advice that is appended to an error message about corruption that cannot be repaired. */
     private static final String RECOVERY_ADVICE =
@@ -88,7 +88,7 @@ public final class RocksStateStore implements StateStore {
      * The RocksDB write rate limit while a memtable is being flushed. It is very high because RocksDB shares one limit
      * between flushes and compactions, and a writer may be waiting for the flush.
      */
-    private static final long UNPACED_BYTES_PER_SECOND = 1 << 30;
+    private static final long UNTHROTTLED_BYTES_PER_SECOND = 1 << 30;
 
     private static final int COMPACTION_REFILL_MICROS = 10_000;
     /** The number of bytes that a compaction writes between two pauses of the rate limiter. */
@@ -100,24 +100,24 @@ public final class RocksStateStore implements StateStore {
      * The size of the block cache for saved messages. They are read once and in order, so they would only evict more
      * useful blocks from the main cache.
      */
-    private static final long SAVED_CACHE_BYTES = 8 << 20;
+    private static final long SAVED_MESSAGES_CACHE_BYTES = 8 << 20;
 
     /** The block size for saved messages. Large blocks keep the index of a table file at about 50 KiB. */
-    private static final int SAVED_BLOCK_BYTES = 32 << 10;
+    private static final int SAVED_MESSAGES_BLOCK_BYTES = 32 << 10;
 
     /** The number of level-0 files of saved messages that slows down writes. It is high so that no send waits. */
-    private static final int SAVED_LEVEL0_FILES_MAX = 1000;
+    private static final int SAVED_MESSAGES_LEVEL0_FILES_MAX = 1000;
 
     private static final Logger log = LoggerFactory.getLogger(RocksStateStore.class);
 
     private final List<RocksObject> ownedResources = new ArrayList<>();
-    private final StateDirectory files;
+    private final StateDirectory stateDirectory;
     private final StateCorruptionPolicy corruptionPolicy;
     private final AtomicBoolean corruptionReported = new AtomicBoolean();
     private final FlushListener flushListener = new FlushListener();
     private final DBOptions dbOptions;
     private final ColumnFamilyOptions familyOptions;
-    private final ColumnFamilyOptions savedFamilyOptions;
+    private final ColumnFamilyOptions savedMessagesFamilyOptions;
     private final RateLimiter compactionLimiter;
 
     private final StoreCloseGuard guard = new StoreCloseGuard();
@@ -138,17 +138,18 @@ public final class RocksStateStore implements StateStore {
     private final ReadOptions persistedOnly;
     private volatile long appliedIndex;
 
-    private RocksStateStore(StateDirectory files, long memoryBytes, StateCorruptionPolicy corruptionPolicy)
+    private RocksStateStore(StateDirectory stateDirectory, long memoryBytes, StateCorruptionPolicy corruptionPolicy)
             throws RocksDBException, IOException {
-        this.files = files;
+        this.stateDirectory = stateDirectory;
         this.corruptionPolicy = corruptionPolicy;
-        Cache cache = closeLater(new LRUCache(memoryBytes, 2));
-        WriteBufferManager writeBuffers = closeLater(new WriteBufferManager(memoryBytes / 2, cache));
+        Cache cache = registerForClose(new LRUCache(memoryBytes, 2));
+        WriteBufferManager writeBuffers = registerForClose(new WriteBufferManager(memoryBytes / 2, cache));
         // Lower the CPU priority of RocksDB's compaction threads, so that they do not delay requests. See also
         // adjustCompactionRate().
         Env.getDefault().lowerThreadPoolCPUPriority(Priority.LOW);
-        this.compactionLimiter = closeLater(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
-        this.dbOptions = closeLater(new DBOptions())
+        this.compactionLimiter =
+                registerForClose(new RateLimiter(UNTHROTTLED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
+        this.dbOptions = registerForClose(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
@@ -171,33 +172,33 @@ public final class RocksStateStore implements StateStore {
                 .setBlockCache(cache)
                 .setCacheIndexAndFilterBlocks(true)
                 .setPinL0FilterAndIndexBlocksInCache(true)
-                .setFilterPolicy(closeLater(new BloomFilter(BLOOM_BITS)))
+                .setFilterPolicy(registerForClose(new BloomFilter(BLOOM_BITS)))
                 .setFormatVersion(5);
-        this.familyOptions = closeLater(new ColumnFamilyOptions())
+        this.familyOptions = registerForClose(new ColumnFamilyOptions())
                 .setTableFormatConfig(table)
                 .setWriteBufferSize(memoryBytes / 4)
                 .setArenaBlockSize(256 << 10)
                 .setMaxWriteBufferNumber(4)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION);
-        this.savedFamilyOptions = closeLater(new ColumnFamilyOptions(familyOptions))
+        this.savedMessagesFamilyOptions = registerForClose(new ColumnFamilyOptions(familyOptions))
                 .setTableFormatConfig(new BlockBasedTableConfig()
-                        .setBlockCache(closeLater(new LRUCache(SAVED_CACHE_BYTES, 0)))
+                        .setBlockCache(registerForClose(new LRUCache(SAVED_MESSAGES_CACHE_BYTES, 0)))
                         .setCacheIndexAndFilterBlocks(true)
-                        .setBlockSize(SAVED_BLOCK_BYTES)
+                        .setBlockSize(SAVED_MESSAGES_BLOCK_BYTES)
                         .setFormatVersion(5))
-                .setLevel0SlowdownWritesTrigger(SAVED_LEVEL0_FILES_MAX)
-                .setLevel0StopWritesTrigger(2 * SAVED_LEVEL0_FILES_MAX);
-        this.writeOptions = closeLater(new WriteOptions()).setDisableWAL(true);
-        this.readOptions = closeLater(new ReadOptions());
-        this.persistedOnly = closeLater(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
+                .setLevel0SlowdownWritesTrigger(SAVED_MESSAGES_LEVEL0_FILES_MAX)
+                .setLevel0StopWritesTrigger(2 * SAVED_MESSAGES_LEVEL0_FILES_MAX);
+        this.writeOptions = registerForClose(new WriteOptions()).setDisableWAL(true);
+        this.readOptions = registerForClose(new ReadOptions());
+        this.persistedOnly = registerForClose(new ReadOptions()).setReadTier(ReadTier.PERSISTED_TIER);
         try {
             this.db = openDatabase();
         } catch (RocksDBException e) {
-            closeOwned();
+            closeOwnedResources();
             throw e;
         }
         try {
-            requireKnownLayout(db.get(handle(Family.META), readOptions, StateLayoutVersion.key()));
+            requireKnownLayout(db.get(familyHandle(Family.META), readOptions, StateLayoutVersion.key()));
             this.appliedIndex = readDurableIndex();
         } catch (RocksDBException | IOException e) {
             close();
@@ -215,7 +216,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     private RocksDB openDatabase() throws RocksDBException {
-        boolean hasSaved = hasSavedFamily();
+        boolean hasSaved = hasSavedMessagesFamily();
         List<Family> families = Stream.of(Family.values())
                 .filter(family -> family != Family.SAVED || hasSaved)
                 .toList();
@@ -223,7 +224,7 @@ public final class RocksStateStore implements StateStore {
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions));
         families.forEach(family -> descriptors.add(descriptor(family)));
         List<ColumnFamilyHandle> opened = new ArrayList<>();
-        RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors, opened);
+        RocksDB database = RocksDB.open(dbOptions, stateDirectory.path().toString(), descriptors, opened);
         // The handles are in the order of the descriptors. This store does not use the default column family.
         opened.remove(0).close();
         for (Family family : families) {
@@ -232,10 +233,10 @@ public final class RocksStateStore implements StateStore {
         return database;
     }
 
-    private boolean hasSavedFamily() throws RocksDBException {
+    private boolean hasSavedMessagesFamily() throws RocksDBException {
         try (Options options = new Options()) {
             byte[] name = descriptor(Family.SAVED).getName();
-            return RocksDB.listColumnFamilies(options, files.path().toString()).stream()
+            return RocksDB.listColumnFamilies(options, stateDirectory.path().toString()).stream()
                     .anyMatch(found -> Arrays.equals(found, name));
         }
     }
@@ -243,7 +244,7 @@ public final class RocksStateStore implements StateStore {
     private ColumnFamilyDescriptor descriptor(Family family) {
         return new ColumnFamilyDescriptor(
                 family.label().getBytes(StandardCharsets.UTF_8),
-                family == Family.SAVED ? savedFamilyOptions : familyOptions);
+                family == Family.SAVED ? savedMessagesFamilyOptions : familyOptions);
     }
 
     /**
@@ -266,7 +267,7 @@ public final class RocksStateStore implements StateStore {
 
         @Override
         public void onFlushBegin(RocksDB flushing, FlushJobInfo info) {
-            compactionLimiter.setBytesPerSecond(UNPACED_BYTES_PER_SECOND);
+            compactionLimiter.setBytesPerSecond(UNTHROTTLED_BYTES_PER_SECOND);
             beforeFlush.run();
         }
 
@@ -307,7 +308,7 @@ public final class RocksStateStore implements StateStore {
             files.recover();
             Optional<String> recorded = files.recordedCorruption();
             if (recorded.isPresent()) {
-                resetCorrupt(files, corruptionPolicy, recorded.get());
+                resetCorruptStore(files, corruptionPolicy, recorded.get());
             }
             try {
                 return new RocksStateStore(files, memoryBytes, corruptionPolicy);
@@ -315,7 +316,7 @@ public final class RocksStateStore implements StateStore {
                 if (!isCorruption(e) || !corruptionPolicy.canBeRebuilt().getAsBoolean()) {
                     throw e;
                 }
-                resetCorrupt(files, corruptionPolicy, String.valueOf(e.getMessage()));
+                resetCorruptStore(files, corruptionPolicy, String.valueOf(e.getMessage()));
                 return new RocksStateStore(files, memoryBytes, corruptionPolicy);
             }
         } catch (RocksDBException e) {
@@ -329,7 +330,7 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    private static void resetCorrupt(StateDirectory files, StateCorruptionPolicy corruptionPolicy, String reason)
+    private static void resetCorruptStore(StateDirectory files, StateCorruptionPolicy corruptionPolicy, String reason)
             throws IOException {
         if (!corruptionPolicy.canBeRebuilt().getAsBoolean()) {
             throw new IOException("it is corrupt: " + reason + ". " + RECOVERY_ADVICE);
@@ -378,18 +379,18 @@ public final class RocksStateStore implements StateStore {
      * Converts a RocksDB error into the exception to throw. Corruption also stops the replica, because no file can be
      * trusted; the next start rebuilds the state.
      */
-    private RuntimeException failed(String what, RocksDBException e) {
+    private RuntimeException toStoreException(String what, RocksDBException e) {
         if (isFullDisk(e)) {
             return new NoSpaceException(what + ": " + e.getMessage());
         }
         StateStoreException failure = new StateStoreException(what + ": " + e.getMessage(), e);
         if (isCorruption(e)) {
-            report(failure);
+            reportCorruption(failure);
         }
         return failure;
     }
 
-    private void report(StateStoreException found) {
+    private void reportCorruption(StateStoreException found) {
         if (!corruptionReported.compareAndSet(false, true)) {
             return;
         }
@@ -402,25 +403,25 @@ public final class RocksStateStore implements StateStore {
                         ? "Start it again: it moves the files aside and rebuilds the state from its log or from"
                                 + " another replica"
                         : RECOVERY_ADVICE,
-                files.path(),
+                stateDirectory.path(),
                 found);
         if (rebuilt) {
             try {
-                files.recordCorruption(String.valueOf(found.getMessage()));
+                stateDirectory.recordCorruption(String.valueOf(found.getMessage()));
             } catch (IOException e) {
                 found.addSuppressed(e);
-                log.error("cannot record the corruption for the next start directory={}", files.path(), e);
+                log.error("cannot record the corruption for the next start directory={}", stateDirectory.path(), e);
             }
         }
         corruptionPolicy.onCorruption().accept(found);
     }
 
-    private <T extends RocksObject> T closeLater(T resource) {
+    private <T extends RocksObject> T registerForClose(T resource) {
         ownedResources.add(resource);
         return resource;
     }
 
-    private ColumnFamilyHandle handle(Family family) {
+    private ColumnFamilyHandle familyHandle(Family family) {
         ColumnFamilyHandle handle = handles.get(family);
         if (handle == null) {
             throw new IllegalStateException("no family " + family);
@@ -433,10 +434,10 @@ public final class RocksStateStore implements StateStore {
         guard.enter();
         try {
             return handles.containsKey(family)
-                    ? Optional.ofNullable(db.get(handle(family), readOptions, key))
+                    ? Optional.ofNullable(db.get(familyHandle(family), readOptions, key))
                     : Optional.empty();
         } catch (RocksDBException e) {
-            throw failed("reading " + family.label() + " failed", e);
+            throw toStoreException("reading " + family.label() + " failed", e);
         } finally {
             guard.exit();
         }
@@ -476,7 +477,8 @@ public final class RocksStateStore implements StateStore {
                     Slice upper = new Slice(to);
                     ReadOptions bounded = new ReadOptions();
                     RocksIterator iterator = db.newIterator(
-                            handle(family), bounded.setIterateLowerBound(lower).setIterateUpperBound(upper))) {
+                            familyHandle(family),
+                            bounded.setIterateLowerBound(lower).setIterateUpperBound(upper))) {
                 if (ascending) {
                     iterator.seek(from);
                 } else {
@@ -500,7 +502,7 @@ public final class RocksStateStore implements StateStore {
                 return null;
             }
         } catch (RocksDBException e) {
-            throw failed("scanning " + family.label() + " failed", e);
+            throw toStoreException("scanning " + family.label() + " failed", e);
         } finally {
             guard.exit();
         }
@@ -525,12 +527,12 @@ public final class RocksStateStore implements StateStore {
         WriteBatch changes = rocksBatch.changes();
         guard.enter();
         try {
-            rocksBatch.addDeferred();
+            rocksBatch.addDeferredChanges();
             byte[] indexBytes = ByteBuffer.allocate(8).putLong(appliedIndex).array();
-            changes.put(handle(Family.META), APPLIED_KEY, indexBytes);
+            changes.put(familyHandle(Family.META), APPLIED_INDEX_KEY, indexBytes);
             db.write(writeOptions, changes);
         } catch (RocksDBException e) {
-            throw failed("writing the state at index " + appliedIndex + " failed", e);
+            throw toStoreException("writing the state at index " + appliedIndex + " failed", e);
         } finally {
             guard.exit();
         }
@@ -545,7 +547,7 @@ public final class RocksStateStore implements StateStore {
                 db.flush(wait, List.copyOf(handles.values()));
             }
         } catch (RocksDBException e) {
-            throw failed("flushing the state at index " + appliedIndex + " failed", e);
+            throw toStoreException("flushing the state at index " + appliedIndex + " failed", e);
         } finally {
             guard.exit();
         }
@@ -569,7 +571,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     /** Returns the current rate limit of flushes and compactions. */
-    long paceBytesPerSecond() {
+    long rateLimitBytesPerSecond() {
         guard.enter();
         try {
             return compactionLimiter.getBytesPerSecond();
@@ -590,17 +592,17 @@ public final class RocksStateStore implements StateStore {
         try {
             return readDurableIndex();
         } catch (RocksDBException e) {
-            throw failed("reading the durable index failed", e);
+            throw toStoreException("reading the durable index failed", e);
         } finally {
             guard.exit();
         }
     }
 
     private long readDurableIndex() throws RocksDBException {
-        return indexOf(db.get(handle(Family.META), persistedOnly, APPLIED_KEY));
+        return decodeLogIndex(db.get(familyHandle(Family.META), persistedOnly, APPLIED_INDEX_KEY));
     }
 
-    private static long indexOf(byte @Nullable [] value) {
+    private static long decodeLogIndex(byte @Nullable [] value) {
         return value == null ? 0 : ByteBuffer.wrap(value).getLong();
     }
 
@@ -627,18 +629,18 @@ public final class RocksStateStore implements StateStore {
     public Optional<CheckedFile> checkFileAfter(String name) {
         for (Map.Entry<String, LiveFileMetaData> file : liveFiles().entrySet()) {
             if (file.getKey().compareTo(name) > 0) {
-                return Optional.of(check(file.getKey(), file.getValue().size()));
+                return Optional.of(checkFile(file.getKey(), file.getValue().size()));
             }
         }
         return Optional.empty();
     }
 
-    private CheckedFile check(String name, long sizeBytes) {
+    private CheckedFile checkFile(String name, long sizeBytes) {
         // Block snapshot restores during the checksum verification. A file that is being replaced would look corrupt.
         guard.enter();
         try (Options options = new Options();
                 SstFileReader reader = new SstFileReader(options)) {
-            reader.open(files.path().resolve(name).toString());
+            reader.open(stateDirectory.path().resolve(name).toString());
             reader.verifyChecksum();
             return new CheckedFile(name, sizeBytes, Optional.empty());
         } catch (RocksDBException e) {
@@ -646,7 +648,7 @@ public final class RocksStateStore implements StateStore {
                 return new CheckedFile(name, sizeBytes, Optional.empty()); // deleted concurrently
             }
             if (corruptionPolicy.canBeRebuilt().getAsBoolean()) {
-                report(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
+                reportCorruption(new StateStoreException("table file " + name + " is corrupt: " + e.getMessage(), e));
             }
             // Return the corruption as a result instead of throwing. If the state cannot be rebuilt, the replica keeps
             // serving its intact data.
@@ -670,7 +672,7 @@ public final class RocksStateStore implements StateStore {
             guard.exit();
         }
         verifyChecksums(target);
-        return indexOf(metaOf(target, APPLIED_KEY));
+        return decodeLogIndex(readSnapshotMetadata(target, APPLIED_INDEX_KEY));
     }
 
     /** Verifies a snapshot before it is sent. A follower would reject a corrupt one and request it again. */
@@ -683,14 +685,15 @@ public final class RocksStateStore implements StateStore {
                     reader.open(file.toString());
                     reader.verifyChecksum();
                 } catch (RocksDBException e) {
-                    RuntimeException found = failed("table file " + StateDirectory.name(file) + " is corrupt", e);
+                    RuntimeException found =
+                            toStoreException("table file " + StateDirectory.name(file) + " is corrupt", e);
                     throw new IOException(found.getMessage(), found);
                 }
             }
         }
     }
 
-    private static byte @Nullable [] metaOf(Path copy, byte[] key) throws IOException {
+    private static byte @Nullable [] readSnapshotMetadata(Path copy, byte[] key) throws IOException {
         List<ColumnFamilyHandle> opened = new ArrayList<>();
         // Use separate options, so that reading a snapshot uses neither this store's memory budget nor its info log.
         try (DBOptions options = new DBOptions()
@@ -726,7 +729,7 @@ public final class RocksStateStore implements StateStore {
      */
     @Override
     public void restore(Path source) throws IOException {
-        requireKnownLayout(metaOf(source, StateLayoutVersion.key()));
+        requireKnownLayout(readSnapshotMetadata(source, StateLayoutVersion.key()));
         guard.enterExclusively();
         boolean restored = false;
         try {
@@ -734,15 +737,15 @@ public final class RocksStateStore implements StateStore {
                 throw new StoreClosedException();
             }
             closeDatabase();
-            files.replaceBy(source);
+            stateDirectory.replaceBy(source);
             db = openDatabase();
             appliedIndex = readDurableIndex();
-            files.onReplaced();
+            stateDirectory.onReplaced();
             restored = true;
         } catch (RocksDBException e) {
             throw ioFailure("cannot open the state restored from " + source, e);
         } catch (IOException e) {
-            throw isFullDisk(e, files.path())
+            throw isFullDisk(e, stateDirectory.path())
                     ? new DiskFullException("cannot restore the state from " + source + ": " + e.getMessage(), e)
                     : e;
         } finally {
@@ -763,7 +766,7 @@ public final class RocksStateStore implements StateStore {
         guard.enterExclusively();
         try {
             closeDatabase();
-            closeOwned();
+            closeOwnedResources();
         } finally {
             guard.exitExclusively();
         }
@@ -775,7 +778,7 @@ public final class RocksStateStore implements StateStore {
         db.close();
     }
 
-    private void closeOwned() {
+    private void closeOwnedResources() {
         for (int i = ownedResources.size() - 1; i >= 0; i--) {
             ownedResources.get(i).close();
         }
@@ -827,7 +830,7 @@ public final class RocksStateStore implements StateStore {
             guard.enter();
             try {
                 if (handles.containsKey(family)) {
-                    change.addTo(handle(family));
+                    change.addTo(familyHandle(family));
                 } else {
                     deferredChanges.add(change);
                 }
@@ -839,7 +842,7 @@ public final class RocksStateStore implements StateStore {
         }
 
         /** Creates {@link Family#SAVED} if this batch is the first to change it. The caller holds the guard. */
-        private void addDeferred() throws RocksDBException {
+        private void addDeferredChanges() throws RocksDBException {
             if (deferredChanges.isEmpty()) {
                 return;
             }
@@ -849,7 +852,7 @@ public final class RocksStateStore implements StateStore {
                 }
             }
             for (Change change : deferredChanges) {
-                change.addTo(handle(Family.SAVED));
+                change.addTo(familyHandle(Family.SAVED));
             }
             deferredChanges.clear();
         }

@@ -45,7 +45,7 @@ public final class BrokerGroupLifecycle {
      * Returns the time by which all clients will have learned of the broker group's current stage (serving, draining or
      * removed), in epoch milliseconds. Clients learn of it when they refresh their routes.
      */
-    public long propagatedMillis() {
+    public long routePropagationEndMillis() {
         return lastChange.timestampMillis() + ROUTE_PROPAGATION_MILLIS;
     }
 
@@ -81,7 +81,7 @@ public final class BrokerGroupLifecycle {
         return true;
     }
 
-    void index(StateStore.Batch batch) {
+    void writeChanges(StateStore.Batch batch) {
         if (changed) {
             batch.put(Family.META, KEY, lastChange.encode().array());
         }

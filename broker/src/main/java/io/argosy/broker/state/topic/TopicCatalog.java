@@ -18,7 +18,7 @@ public interface TopicCatalog {
     }
 
     /** Looks up a topic by id, including soft-deleted topics. */
-    default Optional<TopicView> topicOrDeleted(int topicId) {
+    default Optional<TopicView> topicIncludingDeleted(int topicId) {
         return topic(topicId);
     }
 
@@ -36,7 +36,7 @@ public interface TopicCatalog {
      * Returns whether the broker group is serving, being drained or removed. A change of this stage increases
      * {@link #version}, but is not reported to the listeners for topic changes.
      */
-    default BrokerGroupStage stage() {
+    default BrokerGroupStage brokerGroupStage() {
         return BrokerGroupStage.SERVING;
     }
 

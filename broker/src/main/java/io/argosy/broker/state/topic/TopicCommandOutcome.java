@@ -9,7 +9,7 @@ public sealed interface TopicCommandOutcome {
     record Exists(TopicView topic) implements TopicCommandOutcome {}
 
     /**
-     * Nothing changed. Either the broker group would have more than {@link TopicTable#GROUP_QUEUES_MAX} queues, or it
+     * Nothing changed. Either the broker group would have more than {@link TopicTable#BROKER_GROUP_QUEUES_MAX} queues, or it
      * has been removed from the cluster.
      */
     record TooManyQueues() implements TopicCommandOutcome {}
@@ -18,9 +18,9 @@ public sealed interface TopicCommandOutcome {
      * Nothing changed, because the reserve does not fit.
      *
      * @param namespace the namespace whose limit would be exceeded; empty if the limit is the reserve pool
-     * @param othersBytes the sum of the other reserves that count towards the limit
+     * @param bytesReservedByOtherTopics the sum of the other reserves that count towards the limit
      */
-    record ReserveTooLarge(long reserveBytes, String namespace, long limitBytes, long othersBytes)
+    record ReserveTooLarge(long reserveBytes, String namespace, long limitBytes, long bytesReservedByOtherTopics)
             implements TopicCommandOutcome {}
 
     /** The settings command was applied, and {@code topic} has the resulting settings. */

@@ -21,12 +21,12 @@ public final class TopicLimits {
     public static final long RESERVE_BYTES_MAX = 16L << 30;
 
     /** The most changes in one {@code CheckChanges} request. The check of a change can scan all topics. */
-    public static final int CHECKED_CHANGES_MAX = 10_000;
+    public static final int DRY_RUN_CHANGES_MAX = 10_000;
 
     private TopicLimits() {}
 
     /** Validates a queue count and a retention, and returns an error message; empty if both are valid. */
-    public static Optional<String> problem(int queueCount, Duration retention) {
+    public static Optional<String> validate(int queueCount, Duration retention) {
         if (queueCount < QUEUES_MIN || queueCount > QUEUES_MAX) {
             return Optional.of("a topic must have " + QUEUES_MIN + " to " + QUEUES_MAX + " queues, not " + queueCount);
         }

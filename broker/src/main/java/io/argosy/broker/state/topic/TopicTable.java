@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * The topics of the broker group. The applier thread writes; any thread may read. Topic ids start at 1 and are never
  * reused, so leftover data of a deleted topic cannot be mistaken for a new topic's.
  *
- * <p>A soft-deleted topic keeps its row and its queues. Only {@link #topicOrDeleted}, {@link #deleted} and {@link #retentions}
+ * <p>A soft-deleted topic keeps its row and its queues. Only {@link #topicIncludingDeleted}, {@link #softDeletedTopics} and {@link #retentionRangeAt}
  * include it; all other methods treat it as nonexistent.
  *
  * <p>Listeners run on the applier thread. All except those of {@link #onChange} must be registered before the first
@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** The maximum number of queues in a broker group, which bounds memory use and the size of routes. */
-    public static final long GROUP_QUEUES_MAX = 4_000_000;
+    public static final long BROKER_GROUP_QUEUES_MAX = 4_000_000;
 
     private static final byte[] COUNTERS_KEY = "topics".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
@@ -76,18 +76,18 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private final ConcurrentHashMap<String, TopicView> byName = new ConcurrentHashMap<>();
     private volatile @Nullable TopicView[] byId = new @Nullable TopicView[16];
-    private final BrokerGroupLifecycle stage = new BrokerGroupLifecycle();
+    private final BrokerGroupLifecycle lifecycle = new BrokerGroupLifecycle();
     /** The soft-deleted topics, ordered by restore deadline. They are also in {@link #byId}. */
-    private final NavigableSet<TopicView> deleted = new ConcurrentSkipListSet<>(
-            Comparator.comparingLong(TopicView::deletedUntilMillis).thenComparingInt(TopicView::topicId));
+    private final NavigableSet<TopicView> softDeletedTopics = new ConcurrentSkipListSet<>(
+            Comparator.comparingLong(TopicView::restorableUntilMillis).thenComparingInt(TopicView::topicId));
 
     private volatile long version;
     private volatile int loadedIdsEnd;
-    private final AtomicLong settingsChanges = new AtomicLong();
+    private final AtomicLong settingsChangeCount = new AtomicLong();
 
     // Only the applier thread uses the following fields.
     private int nextId = 1;
-    private long queues;
+    private long totalQueueCount;
     private int deletedCount;
     private long appliedVersion;
     private final List<Change> pendingChanges = new ArrayList<>();
@@ -96,23 +96,23 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
     private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
-    private final List<Consumer<TopicView>> growListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<TopicView>> queuesAddedListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> retentionListeners = new CopyOnWriteArrayList<>();
     private final List<ExtendListener> extendListeners = new CopyOnWriteArrayList<>();
     private final List<RestoreListener> restoreListeners = new CopyOnWriteArrayList<>();
 
     public TopicTable(StateStore store) {
         load(store);
-        stage.publishChanges();
+        lifecycle.publishChanges();
     }
 
     private void load(StateStore store) {
         store.get(Family.META, COUNTERS_KEY).map(ByteBuffer::wrap).ifPresent(counters -> {
             nextId = counters.getInt();
             appliedVersion = counters.getLong();
-            queues = counters.getLong();
+            totalQueueCount = counters.getLong();
         });
-        stage.load(store);
+        lifecycle.load(store);
         version = appliedVersion;
         loadedIdsEnd = nextId;
         store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
@@ -135,13 +135,13 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     @Override
-    public Optional<TopicView> topicOrDeleted(int topicId) {
+    public Optional<TopicView> topicIncludingDeleted(int topicId) {
         return Optional.ofNullable(topicOrNull(topicId));
     }
 
     /** Returns the soft-deleted topics, earliest restore deadline first. */
-    public Stream<TopicView> deleted() {
-        return deleted.stream();
+    public Stream<TopicView> softDeletedTopics() {
+        return softDeletedTopics.stream();
     }
 
     private @Nullable TopicView topicOrNull(int topicId) {
@@ -150,12 +150,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /** Returns whether the topic was created since this table was loaded, so the store has no older data of it. */
-    public boolean isNew(TopicView topic) {
+    public boolean wasCreatedSinceLoad(TopicView topic) {
         return topic.topicId() >= loadedIdsEnd;
     }
 
     /** Returns the range of the retention periods at the given time, including those of soft-deleted topics. */
-    public Optional<RetentionRange> retentions(long millis) {
+    public Optional<RetentionRange> retentionRangeAt(long millis) {
         Duration minRetention = null;
         Duration maxRetention = null;
         for (TopicView topic : byId) {
@@ -189,24 +189,27 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      *
      * @param name the name of an existing or new topic
      */
-    public Optional<TopicCommandOutcome.ReserveTooLarge> reserveProblem(String name, TopicReserve wanted) {
-        return reserveProblem(
-                name, topic(name).map(TopicView::reserveBytes).orElse(0L), wanted, this::reservedByPrefix);
+    public Optional<TopicCommandOutcome.ReserveTooLarge> validateReserveBytes(String name, TopicReserve wanted) {
+        return validateReserveBytes(
+                name,
+                topic(name).map(TopicView::reserveBytes).orElse(0L),
+                wanted,
+                this::reservedBytesByNamespacePrefix);
     }
 
     /** Returns the sum of the topics' reserves for each {@link Namespaces#prefixOf prefix}. Scans all topics. */
-    public Map<String, Long> reservedByPrefix() {
+    public Map<String, Long> reservedBytesByNamespacePrefix() {
         return topicsWithReserve().stream()
                 .collect(Collectors.toMap(
                         topic -> Namespaces.prefixOf(topic.name()), TopicView::reserveBytes, Long::sum));
     }
 
     /**
-     * Applies the rule of {@link #reserveProblem(String, TopicReserve)} to any state.
+     * Applies the rule of {@link #validateReserveBytes(String, TopicReserve)} to any state.
      *
      * @param reservedByPrefix returns the sums of the reserves, which include the topic's {@code currentBytes}
      */
-    public static Optional<TopicCommandOutcome.ReserveTooLarge> reserveProblem(
+    public static Optional<TopicCommandOutcome.ReserveTooLarge> validateReserveBytes(
             String name, long currentBytes, TopicReserve wanted, Supplier<Map<String, Long>> reservedByPrefix) {
         if (wanted.bytes() <= currentBytes) {
             return Optional.empty();
@@ -220,7 +223,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 ? new TopicCommandOutcome.ReserveTooLarge(
                         wanted.bytes(), namespace, wanted.namespaceBytes(), inNamespace)
                 : new TopicCommandOutcome.ReserveTooLarge(wanted.bytes(), "", wanted.poolBytes(), inPool);
-        return wanted.bytes() > tightest.limitBytes() - tightest.othersBytes()
+        return wanted.bytes() > tightest.limitBytes() - tightest.bytesReservedByOtherTopics()
                 ? Optional.of(tightest)
                 : Optional.empty();
     }
@@ -244,8 +247,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * Returns a counter that increases whenever a topic's settings change, or a topic is created with settings that
      * other broker groups must copy. The counter is reset when the process restarts.
      */
-    public long settingsChanges() {
-        return settingsChanges.get();
+    public long settingsChangeCount() {
+        return settingsChangeCount.get();
     }
 
     @Override
@@ -254,12 +257,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     @Override
-    public BrokerGroupStage stage() {
-        return stage.current();
+    public BrokerGroupStage brokerGroupStage() {
+        return lifecycle.current();
     }
 
     public BrokerGroupLifecycle lifecycle() {
-        return stage;
+        return lifecycle;
     }
 
     @Override
@@ -274,7 +277,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** Registers a listener that gets the updated topic before readers can see its new queues. */
     public void onQueuesAdded(Consumer<TopicView> listener) {
-        growListeners.add(listener);
+        queuesAddedListeners.add(listener);
     }
 
     /** Registers a listener that gets a topic on the applier thread, just before its retention period is set. */
@@ -315,16 +318,16 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     public void reload(StateStore store) {
         List<TopicView> before = all();
         nextId = 1;
-        queues = 0;
+        totalQueueCount = 0;
         deletedCount = 0;
         appliedVersion = 0;
         pendingChanges.clear();
         dirtyIds.clear();
-        deleted.clear();
+        softDeletedTopics.clear();
         byName.clear();
         byId = new @Nullable TopicView[16];
         load(store);
-        settingsChanges.incrementAndGet();
+        settingsChangeCount.incrementAndGet();
         for (TopicView topic : before) {
             if (!byName.containsKey(topic.name())) {
                 listeners.forEach(listener -> listener.accept(new Change.Deleted(topic.name(), version)));
@@ -335,7 +338,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 listeners.forEach(listener -> listener.accept(new Change.Created(topic, version)));
             }
         }
-        stage.publishChanges();
+        lifecycle.publishChanges();
     }
 
     @Override
@@ -344,18 +347,18 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     @Override
-    public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
+    public Object applyInMemory(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.DELETED_TOPIC) {
-            return resolveDeletion(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
+            return restoreOrPurge(RestoreOrPurgeDeleted.decode(payload), entryTimeMillis);
         }
         if (kind == Kind.CREATE_TOPIC) {
-            return ExtendTopicToBrokerGroup.matches(payload)
-                    ? extendTopic(ExtendTopicToBrokerGroup.decode(payload), entryTimeMillis)
+            return ExtendTopicToBrokerGroup.isEncodedIn(payload)
+                    ? extendTopicToBrokerGroup(ExtendTopicToBrokerGroup.decode(payload), entryTimeMillis)
                     : create(CreateTopic.decode(payload));
         }
-        if (kind == Kind.CONFIGURE && SetBrokerGroupStage.matches(payload)) {
-            return changeStage(SetBrokerGroupStage.decode(payload), entry.index());
+        if (kind == Kind.CONFIGURE && SetBrokerGroupStage.isEncodedIn(payload)) {
+            return changeBrokerGroupStage(SetBrokerGroupStage.decode(payload), entry.index());
         }
         return kind == Kind.CONFIGURE
                 ? alter(ConfigureTopic.decode(payload), entryTimeMillis)
@@ -363,15 +366,15 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     /** Removal of the broker group purges all topics, so that no later message is stored and acknowledged. */
-    private BrokerGroupStage changeStage(SetBrokerGroupStage command, long logIndex) {
-        if (stage.changeStage(command, logIndex)) {
-            if (stage.current() == BrokerGroupStage.GONE) {
+    private BrokerGroupStage changeBrokerGroupStage(SetBrokerGroupStage command, long logIndex) {
+        if (lifecycle.changeStage(command, logIndex)) {
+            if (lifecycle.current() == BrokerGroupStage.GONE) {
                 all().forEach(topic -> delete(new DeleteTopic(command.timestampMillis(), topic.name())));
-                List.copyOf(deleted).forEach(this::purge);
+                List.copyOf(softDeletedTopics).forEach(this::purge);
             }
             appliedVersion++;
         }
-        return stage.current();
+        return lifecycle.current();
     }
 
     private TopicCommandOutcome create(CreateTopic command) {
@@ -392,7 +395,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 command.reserve());
     }
 
-    private TopicCommandOutcome extendTopic(ExtendTopicToBrokerGroup command, long entryTimeMillis) {
+    private TopicCommandOutcome extendTopicToBrokerGroup(ExtendTopicToBrokerGroup command, long entryTimeMillis) {
         TopicSettings settings = command.settings();
         TopicView topic = new TopicView(
                 command.name(),
@@ -420,18 +423,18 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (existing != null) {
             return new TopicCommandOutcome.Exists(existing);
         }
-        Optional<TopicCommandOutcome> tooLarge = reserve.flatMap(wanted -> reserveProblem(topic.name(), wanted));
+        Optional<TopicCommandOutcome> tooLarge = reserve.flatMap(wanted -> validateReserveBytes(topic.name(), wanted));
         if (tooLarge.isPresent()) {
             return tooLarge.get();
         }
-        if (stage.current() == BrokerGroupStage.GONE || !freeCapacity(topic.queueCount())) {
+        if (lifecycle.current() == BrokerGroupStage.GONE || !tryFreeQueueCapacity(topic.queueCount())) {
             return new TopicCommandOutcome.TooManyQueues();
         }
         nextId = Math.incrementExact(nextId);
-        queues += topic.queueCount();
+        totalQueueCount += topic.queueCount();
         publish(topic);
         if (topic.changedMillis() != 0) {
-            settingsChanges.incrementAndGet();
+            settingsChangeCount.incrementAndGet();
         }
         return new TopicCommandOutcome.Created(topic);
     }
@@ -446,14 +449,17 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * Makes room for more queues under the broker group's queue limit, by permanently deleting the oldest soft-deleted
      * topics. Returns false and deletes nothing if that cannot free enough.
      */
-    private boolean freeCapacity(int more) {
-        long excess = queues + more - GROUP_QUEUES_MAX;
+    private boolean tryFreeQueueCapacity(int more) {
+        long excess = totalQueueCount + more - BROKER_GROUP_QUEUES_MAX;
         if (excess > 0
-                && excess > deleted.stream().mapToLong(TopicView::queueCount).sum()) {
+                && excess
+                        > softDeletedTopics.stream()
+                                .mapToLong(TopicView::queueCount)
+                                .sum()) {
             return false;
         }
-        while (queues + more > GROUP_QUEUES_MAX) {
-            purge(deleted.first());
+        while (totalQueueCount + more > BROKER_GROUP_QUEUES_MAX) {
+            purge(softDeletedTopics.first());
         }
         return true;
     }
@@ -464,26 +470,27 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         TopicSettings settings = command.settings();
-        if (command.syncedCopy() && !settings.isNewerThan(before.sharedSettings())) {
+        if (command.copiedFromOtherBrokerGroup() && !settings.isNewerThan(before.sharedSettings())) {
             return new TopicCommandOutcome.Altered(before);
         }
         Optional<TopicCommandOutcome> tooLarge =
-                settings.reserve().flatMap(wanted -> reserveProblem(before.name(), wanted));
+                settings.reserve().flatMap(wanted -> validateReserveBytes(before.name(), wanted));
         if (tooLarge.isPresent()) {
             return tooLarge.get();
         }
         long changedMillis = before.changedMillis();
-        if (command.syncedCopy()) {
+        if (command.copiedFromOtherBrokerGroup()) {
             changedMillis = settings.changedMillis();
         } else if (settings.hasSharedSettings()) {
-            changedMillis = SettingsTimestamp.after(changedMillis, settings.changedMillis(), entryTimeMillis);
+            changedMillis =
+                    SettingsTimestamp.afterOperatorChange(changedMillis, settings.changedMillis(), entryTimeMillis);
         }
         int more = Math.max(0, settings.queueCount().orElse(0) - before.queueCount());
-        if (!freeCapacity(more)) {
+        if (!tryFreeQueueCapacity(more)) {
             return new TopicCommandOutcome.TooManyQueues();
         }
         TopicType type = settings.type().orElse(before.type());
-        int groupQueues = more > 0 && before.fifoQueues() == 0 ? before.queueCount() : before.fifoQueues();
+        int groupQueues = more > 0 && before.fifoQueueCount() == 0 ? before.queueCount() : before.fifoQueueCount();
         TopicView after = new TopicView(
                 before.name(),
                 before.topicId(),
@@ -498,15 +505,15 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 0,
                 settings.reserveBytesOr(before.reserveBytes()));
         if (more > 0) {
-            queues += more;
+            totalQueueCount += more;
             // Let components such as the queue index prepare for the new queues before readers see them.
-            growListeners.forEach(listener -> listener.accept(after));
+            queuesAddedListeners.forEach(listener -> listener.accept(after));
         }
         if (settings.retention().isPresent()) {
             retentionListeners.forEach(listener -> listener.accept(before));
         }
         put(after);
-        settingsChanges.incrementAndGet();
+        settingsChangeCount.incrementAndGet();
         dirtyIds.add(after.topicId());
         if (changesRoute(before, after)) {
             pendingChanges.add(new Change.Altered(after, ++appliedVersion));
@@ -526,13 +533,13 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         pendingChanges.add(new Change.Deleted(topic.name(), ++appliedVersion));
-        if (command.untilMillis() == 0) {
+        if (command.restorableUntilMillis() == 0) {
             purge(topic);
         } else {
-            put(topic.deletedUntil(command.untilMillis()));
+            put(topic.asSoftDeletedUntil(command.restorableUntilMillis()));
             dirtyIds.add(topic.topicId());
-            if (deletedCount > UndoWindow.DELETED_MAX) {
-                purge(deleted.first());
+            if (deletedCount > UndoWindow.SOFT_DELETED_MAX) {
+                purge(softDeletedTopics.first());
             }
         }
         return new TopicCommandOutcome.Deleted(topic);
@@ -542,18 +549,18 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private void purge(TopicView topic) {
         removeFromDeleted(topic);
         byId[topic.topicId()] = null;
-        queues -= topic.queueCount();
+        totalQueueCount -= topic.queueCount();
         dirtyIds.add(topic.topicId());
         deleteListeners.forEach(listener -> listener.accept(topic.topicId()));
     }
 
     private void removeFromDeleted(TopicView topic) {
-        if (deleted.remove(topic)) {
+        if (softDeletedTopics.remove(topic)) {
             deletedCount--;
         }
     }
 
-    private Result resolveDeletion(RestoreOrPurgeDeleted command, long entryTimeMillis) {
+    private Result restoreOrPurge(RestoreOrPurgeDeleted command, long entryTimeMillis) {
         TopicView topic = topicOrNull(command.id());
         if (topic == null || !topic.isDeleted()) {
             return topic != null && topic.name().equals(command.name()) ? Result.DONE : Result.MISSING;
@@ -561,7 +568,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (command.action() != UndoWindow.Action.GONE) {
             return restore(topic, command, entryTimeMillis);
         }
-        if (topic.deletedUntilMillis() != command.untilMillis()) {
+        if (topic.restorableUntilMillis() != command.restorableUntilMillis()) {
             return Result.MISSING;
         }
         purge(topic);
@@ -577,20 +584,20 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         long changedMillis = topic.changedMillis();
         if (command.action() == UndoWindow.Action.REPLACE) {
             changedMillis = SettingsTimestamp.ofReplacement(
-                    changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
-            delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
+                    changedMillis, other == null ? 0 : other.changedMillis(), command.settingsMillisOrNonce());
+            delete(new DeleteTopic(command.timestampMillis(), command.name(), command.restorableUntilMillis()));
         }
         boolean renamed = !topic.name().equals(command.name());
         restoreListeners.forEach(listener -> listener.onRestored(topic.topicId(), renamed, entryTimeMillis));
         publish(topic.restoredAs(command.name(), changedMillis));
-        settingsChanges.incrementAndGet();
+        settingsChangeCount.incrementAndGet();
         return Result.DONE;
     }
 
     @Override
-    public void index(StateStore.Batch batch) {
+    public void writeChanges(StateStore.Batch batch) {
         writeCounters(batch);
-        stage.index(batch);
+        lifecycle.writeChanges(batch);
         for (int topicId : dirtyIds) {
             TopicView topic = topicOrNull(topicId);
             if (topic == null) {
@@ -609,7 +616,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         byte[] counterBytes = ByteBuffer.allocate(20)
                 .putInt(nextId)
                 .putLong(appliedVersion)
-                .putLong(queues)
+                .putLong(totalQueueCount)
                 .array();
         batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
@@ -624,7 +631,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             listeners.forEach(listener -> listener.accept(change));
         }
         pendingChanges.clear();
-        stage.publishChanges();
+        lifecycle.publishChanges();
     }
 
     private void put(TopicView topic) {
@@ -635,7 +642,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         ids[topic.topicId()] = topic;
         byId = ids;
         if (topic.isDeleted()) {
-            deleted.add(topic);
+            softDeletedTopics.add(topic);
             deletedCount++;
         } else {
             byName.put(topic.name(), topic);
@@ -649,7 +656,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private static byte[] encode(TopicView topic) {
         byte[] name = topic.name().getBytes(StandardCharsets.UTF_8);
         TopicSettings stored = settings(topic);
-        boolean plain = stored.whenFull().isEmpty() && stored.isOfLevel2();
+        boolean plain = stored.whenFull().isEmpty() && stored.hasOnlyFeatureLevel2Attributes();
         byte[] settings = plain ? new byte[0] : stored.encode();
         return ByteBuffer.allocate(13 + settings.length + name.length)
                 .put(plain ? LAYOUT_VERSION : LAYOUT_VERSION_SETTINGS)
@@ -668,9 +675,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 Optional.of(topic.type()).filter(value -> value != TopicType.NORMAL),
                 Optional.of(topic.permission()).filter(value -> value != TopicPermission.READ_WRITE),
                 OptionalInt.empty(),
-                topic.fifoQueues() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.fifoQueues()),
+                topic.fifoQueueCount() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.fifoQueueCount()),
                 topic.changedMillis(),
-                topic.deletedUntilMillis(),
+                topic.restorableUntilMillis(),
                 topic.oldRetention(),
                 Optional.of(topic.reserveBytes()).filter(bytes -> bytes > 0).map(TopicReserve::unchecked));
     }
@@ -693,10 +700,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.flatMap(TopicSettings::whenFull).orElse(FullLogPolicy.DELETE_OLDEST),
                 settings.flatMap(TopicSettings::type).orElse(TopicType.NORMAL),
                 settings.flatMap(TopicSettings::permission).orElse(TopicPermission.READ_WRITE),
-                settings.map(stored -> stored.fifoQueues().orElse(0)).orElse(0),
+                settings.map(stored -> stored.fifoQueueCount().orElse(0)).orElse(0),
                 settings.map(TopicSettings::changedMillis).orElse(0L),
                 settings.map(TopicSettings::oldRetention).orElse(RetentionGracePeriod.NONE),
-                settings.map(TopicSettings::deletedUntilMillis).orElse(0L),
+                settings.map(TopicSettings::restorableUntilMillis).orElse(0L),
                 settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L));
     }
 }

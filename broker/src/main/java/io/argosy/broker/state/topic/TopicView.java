@@ -18,12 +18,12 @@ import java.util.OptionalInt;
  * @param topicId the id assigned at creation, which is never reused in the broker group
  * @param retention the minimum time for which messages are retained
  * @param whenFull the policy for when the log is full and the topic has unread messages
- * @param fifoQueues the number of queues that message groups are hashed over, or 0 for all. A message group never
+ * @param fifoQueueCount the number of queues that message groups are hashed over, or 0 for all. A message group never
  *     moves to an added queue, because new messages could then overtake its older ones
  * @param changedMillis the modification time of the {@link #sharedSettings} settings; see
  *     {@link io.argosy.broker.state.command.SettingsTimestamp}
  * @param oldRetention the previous retention, which applies for a grace period after the retention was shortened
- * @param deletedUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
+ * @param restorableUntilMillis the restore deadline if the topic is soft-deleted; otherwise 0
  * @param reserveBytes the part of the reserve pool that is set aside for the topic's unread messages; 0 if none
  */
 public record TopicView(
@@ -34,10 +34,10 @@ public record TopicView(
         FullLogPolicy whenFull,
         TopicType type,
         TopicPermission permission,
-        int fifoQueues,
+        int fifoQueueCount,
         long changedMillis,
         RetentionGracePeriod oldRetention,
-        long deletedUntilMillis,
+        long restorableUntilMillis,
         long reserveBytes) {
 
     /** Returns the settings that are synchronized between all broker groups that host the topic. */
@@ -93,7 +93,7 @@ public record TopicView(
     }
 
     public boolean isDeleted() {
-        return deletedUntilMillis != 0;
+        return restorableUntilMillis != 0;
     }
 
     /** Returns a copy with other values for the settings that decide how much space the topic takes. */
@@ -106,22 +106,22 @@ public record TopicView(
                 newWhenFull,
                 type,
                 permission,
-                fifoQueues,
+                fifoQueueCount,
                 changedMillis,
                 oldRetention,
-                deletedUntilMillis,
+                restorableUntilMillis,
                 newReserveBytes);
     }
 
-    TopicView deletedUntil(long millis) {
-        return with(name, changedMillis, millis);
+    TopicView asSoftDeletedUntil(long millis) {
+        return copyWith(name, changedMillis, millis);
     }
 
     TopicView restoredAs(String newName, long newChangedMillis) {
-        return with(newName, newChangedMillis, 0);
+        return copyWith(newName, newChangedMillis, 0);
     }
 
-    private TopicView with(String newName, long changed, long deletedUntil) {
+    private TopicView copyWith(String newName, long changed, long deletedUntil) {
         return new TopicView(
                 newName,
                 topicId,
@@ -130,7 +130,7 @@ public record TopicView(
                 whenFull,
                 type,
                 permission,
-                fifoQueues,
+                fifoQueueCount,
                 changed,
                 oldRetention,
                 deletedUntil,
@@ -147,12 +147,12 @@ public record TopicView(
     }
 
     /** Returns the id of the queue that stores all messages whose message group (ordering key) has the given hash. */
-    public int queueOfGroup(int groupHash) {
-        return MessageGroupPartitioner.queueOf(groupHash, effectiveFifoQueues());
+    public int queueOfMessageGroup(int groupHash) {
+        return MessageGroupPartitioner.queueOf(groupHash, effectiveFifoQueueCount());
     }
 
     /** Returns the number of queues over which message groups (ordering keys) are distributed by hash. */
-    public int effectiveFifoQueues() {
-        return fifoQueues == 0 ? queueCount : fifoQueues;
+    public int effectiveFifoQueueCount() {
+        return fifoQueueCount == 0 ? queueCount : fifoQueueCount;
     }
 }

@@ -25,7 +25,7 @@ class AccessAuditorTest {
         return PassedOnBy.newBuilder().setUser(user).setAddress("10.0.0.1:4711").build();
     }
 
-    private List<String> texts() {
+    private List<String> auditEventTexts() {
         List<String> texts = notes.stream()
                 .map(note -> (note.getBy().getUser() + " " + note.getAction() + " " + note.getResource()).strip())
                 .toList();
@@ -40,7 +40,7 @@ class AccessAuditorTest {
         auditor.recordRead(operator("bob"), "orders");
         auditor.recordRead(operator(""), "orders");
         auditor.recordRead(operator("anna"), "salaries");
-        assertThat(texts())
+        assertThat(auditEventTexts())
                 .containsExactly(
                         "anna read messages topic:orders",
                         "bob read messages topic:orders",
@@ -49,10 +49,10 @@ class AccessAuditorTest {
 
         now = now.plus(Duration.ofMinutes(59));
         auditor.recordRead(operator("anna"), "orders");
-        assertThat(texts()).isEmpty();
+        assertThat(auditEventTexts()).isEmpty();
         now = now.plus(Duration.ofMinutes(1));
         auditor.recordRead(operator("anna"), "orders");
-        assertThat(texts()).containsExactly("anna read messages topic:orders");
+        assertThat(auditEventTexts()).containsExactly("anna read messages topic:orders");
     }
 
     @Test
@@ -72,7 +72,7 @@ class AccessAuditorTest {
             auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + topic, "no");
             auditor.recordDenial(operator("anna"), "DeleteTopic", "topic:" + topic, "no");
         }
-        assertThat(texts())
+        assertThat(auditEventTexts())
                 .containsExactly(
                         "anna alter topic topic:a",
                         "anna delete topic topic:a",
@@ -82,7 +82,7 @@ class AccessAuditorTest {
         for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + i, "no");
         }
-        assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE - 4);
+        assertThat(notes).hasSize(AccessAuditor.EVENTS_PER_CALLER_MAX - 4);
     }
 
     @Test
@@ -90,8 +90,9 @@ class AccessAuditorTest {
         for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordFailedLogin("10.0.0.1:" + i, "user-" + i, "no");
         }
-        assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE);
-        assertThat(notes.get(AccessAuditor.MAX_OF_ONE - 1).getDetails()).contains("more of this is not noted");
+        assertThat(notes).hasSize(AccessAuditor.EVENTS_PER_CALLER_MAX);
+        assertThat(notes.get(AccessAuditor.EVENTS_PER_CALLER_MAX - 1).getDetails())
+                .contains("more of this is not noted");
 
         for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordFailedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");

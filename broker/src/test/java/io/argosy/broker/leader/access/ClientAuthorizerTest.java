@@ -37,7 +37,7 @@ class ClientAuthorizerTest {
     private static final String SECRET = "s3cret";
     private static final String SIGNED_TEXT = "20260131T120000Z";
 
-    private static ClientAuthorizer authorizerIn(AccessMode mode) {
+    private static ClientAuthorizer authorizerInMode(AccessMode mode) {
         SecureRandom random = new SecureRandom();
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings content = ClusterSettings.newBuilder()
@@ -49,7 +49,7 @@ class ClientAuthorizerTest {
                         1, 0, new SettingsVersion(new UUID(1, 1), 1, "g1", 1), ByteBuffer.wrap(content.toByteArray()))
                 .encode();
         ClusterSettingsApplier settings = new ClusterSettingsApplier(new InMemoryStateStore());
-        settings.sequence(LogEntry.of(1, 1, EntryType.COMMAND, payload), payload, 1);
+        settings.applyInMemory(LogEntry.of(1, 1, EntryType.COMMAND, payload), payload, 1);
         ClientAuthorizer authorizer = new ClientAuthorizer(CLUSTER, InstantSource.system(), () -> 0);
         authorizer.watchSettings(settings);
         return authorizer;
@@ -80,7 +80,7 @@ class ClientAuthorizerTest {
     /** A long poll is authorized again when a message arrives, and access control may be on by then. */
     @Test
     void validAccessKeyIdentifiesItsUserWhileAccessControlIsOff() throws Exception {
-        ClientAuthorizer authorizer = authorizerIn(AccessMode.ACCESS_MODE_OFF);
+        ClientAuthorizer authorizer = authorizerInMode(AccessMode.ACCESS_MODE_OFF);
 
         assertThat(identifyGrpc(authorizer, SECRET).user()).isEqualTo("shop");
         assertThat(identifyRemoting(authorizer, SECRET, false).user()).isEqualTo("shop");
@@ -89,7 +89,7 @@ class ClientAuthorizerTest {
     @ParameterizedTest
     @EnumSource(names = {"ACCESS_MODE_OFF", "ACCESS_MODE_LOG"})
     void wrongKeyRejectsAdminRequestsButNotRemotingClients(AccessMode mode) throws Exception {
-        ClientAuthorizer authorizer = authorizerIn(mode);
+        ClientAuthorizer authorizer = authorizerInMode(mode);
 
         assertThat(identifyRemoting(authorizer, "wrong", false)).isEqualTo(AuthenticationResult.NONE);
         assertThat(identifyRemoting(authorizer, "wrong", true).isUnknownKey()).isTrue();
@@ -97,7 +97,7 @@ class ClientAuthorizerTest {
 
     @Test
     void wrongKeyOfARemotingClientIsReportedOnceAccessControlIsOn() throws Exception {
-        assertThat(identifyRemoting(authorizerIn(AccessMode.ACCESS_MODE_ON), "wrong", false)
+        assertThat(identifyRemoting(authorizerInMode(AccessMode.ACCESS_MODE_ON), "wrong", false)
                         .isUnknownKey())
                 .isTrue();
     }

@@ -66,7 +66,7 @@ class MissingPermissionTrackerTest {
 
         assertThat(missing.list()).hasSize(2);
         assertThat(missing.list().get(0).count()).isEqualTo(2 * CAPACITY);
-        assertThat(missing.list().get(0).identity().problem()).contains("user-" + (2 * CAPACITY - 1));
+        assertThat(missing.list().get(0).identity().failureReason()).contains("user-" + (2 * CAPACITY - 1));
         assertThat(missing.isIncomplete()).isFalse();
 
         for (int i = 0; i < 2 * MissingPermissionTracker.ADDRESSES_MAX; i++) {
@@ -84,13 +84,13 @@ class MissingPermissionTrackerTest {
                 .setAccess(AccessMode.ACCESS_MODE_ON)
                 .addUsers(User.newBuilder().setName("shop"))
                 .build();
-        missing.setTable(AccessTable.ofPermissions(without));
+        missing.setAccessTable(AccessTable.ofPermissions(without));
         missing.recordRouteLookup(shop, AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders"));
         assertThat(missing.list())
                 .singleElement()
                 .satisfies(entry -> assertThat(entry.routeLookupOnly()).isTrue());
 
-        missing.setTable(AccessTable.ofPermissions(without.toBuilder()
+        missing.setAccessTable(AccessTable.ofPermissions(without.toBuilder()
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .build()));
 

@@ -52,9 +52,9 @@ final class ArchiverTest {
         return new ArchivingReplica(store, BackupConfig.DEFAULT, directory, log, recoveryEpoch);
     }
 
-    private static ArchivingReplica enable(ArchivingReplica replica) {
-        replica.configure(Action.ENABLE, ofDays(2));
-        replica.run(SETTLE_TIME);
+    private static ArchivingReplica enableBackup(ArchivingReplica replica) {
+        replica.configureBackup(Action.ENABLE, ofDays(2));
+        replica.runFor(SETTLE_TIME);
         assertThat(replica.status().getState())
                 .as(replica.status().getProblem())
                 .isEqualTo(State.ARCHIVING);
@@ -62,19 +62,19 @@ final class ArchiverTest {
     }
 
     private ArchivingReplica startWithBackup() {
-        return enable(start(List.of(), 0));
+        return enableBackup(start(List.of(), 0));
     }
 
-    private static void write(ArchivingReplica replica) {
+    private static void commitEntryAndSettle(ArchivingReplica replica) {
         replica.commit(replica.dataCommand(10));
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
     }
 
     private Timeline timelineOf(ArchivingReplica replica) throws IOException {
         return archive.timeline(UUID.fromString(replica.status().getTimeline())).orElseThrow();
     }
 
-    private void takeOver(ArchivingReplica replica) throws IOException {
+    private void sealTimelineForTakeOver(ArchivingReplica replica) throws IOException {
         archive.seal(timelineOf(replica).id(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
     }
 
@@ -83,8 +83,8 @@ final class ArchiverTest {
         ArchivingReplica replica = start(List.of(), 0);
         assertThat(replica.hasScheduledTasks()).isFalse();
 
-        enable(replica).configure(Action.DISABLE, Duration.ZERO);
-        replica.run(SETTLE_TIME);
+        enableBackup(replica).configureBackup(Action.DISABLE, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.hasScheduledTasks()).isFalse();
         assertThat(directory).isEmptyDirectory();
@@ -95,20 +95,20 @@ final class ArchiverTest {
         BackupConfig withUrl = BackupConfig.toDirectory(directory, ofSeconds(5), ofHours(1));
         ArchivingReplica replica = new ArchivingReplica(store, withUrl, directory, List.of(), 0);
         assertThat(replica.hasScheduledTasks()).isFalse();
-        UUID timeline = timelineOf(enable(replica)).id();
-        replica.configure(Action.DISABLE, Duration.ZERO);
+        UUID timeline = timelineOf(enableBackup(replica)).id();
+        replica.configureBackup(Action.DISABLE, Duration.ZERO);
         List<String> keys = store.keys();
-        replica.run(ofMinutes(2));
+        replica.runFor(ofMinutes(2));
         store.setFaults(STORE_DOWN);
-        replica.run(ofMinutes(2));
+        replica.runFor(ofMinutes(2));
         store.setFaults(FaultPolicy.NONE);
         assertThat(store.keys()).isEqualTo(keys);
-        assertThat(replica.archiver.errors()).isZero();
+        assertThat(replica.archiver.errorCount()).isZero();
         assertThat(replica.status().getState()).isEqualTo(State.OFF);
         assertThat(replica.status().getLagMillis()).isZero();
 
         archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
-        replica.run(ofMinutes(1).plus(SETTLE_TIME));
+        replica.runFor(ofMinutes(1).plus(SETTLE_TIME));
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
@@ -116,10 +116,10 @@ final class ArchiverTest {
     @Test
     void backupResetThatRacesWithATakeOverIsStillFenced() throws IOException {
         ArchivingReplica replica = startWithBackup();
-        takeOver(replica);
+        sealTimelineForTakeOver(replica);
 
-        replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.RESET, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
         assertThat(archive.timelines()).hasSize(1);
@@ -140,8 +140,8 @@ final class ArchiverTest {
             return Fault.NONE;
         });
 
-        replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.RESET, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
         assertThat(archive.timelines()).hasSize(1);
@@ -164,8 +164,8 @@ final class ArchiverTest {
             return Fault.NONE;
         });
 
-        replica.skipTime(Duration.ofHours(2));
-        replica.run(Duration.ofMinutes(1));
+        replica.advanceClockWithoutRunningTasks(Duration.ofHours(2));
+        replica.runFor(Duration.ofMinutes(1));
 
         assertThat(replica.ioStalled).isTrue();
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
@@ -174,11 +174,11 @@ final class ArchiverTest {
     @Test
     void idleGroupWritesOneJournalRecordAMinute() throws IOException {
         ArchivingReplica replica = startWithBackup();
-        long before = timelineOf(replica).head().number();
+        long before = timelineOf(replica).head().recordNumber();
 
-        replica.run(ofMinutes(10));
+        replica.runFor(ofMinutes(10));
 
-        assertThat(timelineOf(replica).head().number() - before).isBetween(9L, 10L);
+        assertThat(timelineOf(replica).head().recordNumber() - before).isBetween(9L, 10L);
         assertThat(replica.status().getLagMillis()).isZero();
     }
 
@@ -188,10 +188,10 @@ final class ArchiverTest {
         store.setFaults(STORE_DOWN);
         replica.commit(replica.dataCommand(1_000));
 
-        replica.run(ofSeconds(40));
+        replica.runFor(ofSeconds(40));
         var failing = replica.status();
         store.setFaults(FaultPolicy.NONE);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(failing.getState()).isEqualTo(State.FAILING);
         assertThat(failing.getProblem()).contains("injected fault");
@@ -199,7 +199,7 @@ final class ArchiverTest {
         assertThat(failing.getLagBytes()).isBetween(1_000L, 1_200L);
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(replica.status().getLagBytes()).isZero();
-        assertThat(replica.archiver.errors()).isPositive();
+        assertThat(replica.archiver.errorCount()).isPositive();
     }
 
     @Test
@@ -212,7 +212,7 @@ final class ArchiverTest {
         });
 
         for (int i = 0; i < 10; i++) {
-            write(replica);
+            commitEntryAndSettle(replica);
         }
 
         assertThat(attempted.stream().filter(key -> key.contains("/log/")).distinct())
@@ -223,15 +223,15 @@ final class ArchiverTest {
     void uploadsNoFasterThanTheConfiguredRate() {
         BackupConfig slow = new BackupConfig(
                 Optional.empty(), Optional.empty(), ofSeconds(1), ofHours(1), 1_000, BackupConfig.S3.DEFAULT);
-        ArchivingReplica replica = enable(new ArchivingReplica(store, slow, directory, List.of(), 0));
+        ArchivingReplica replica = enableBackup(new ArchivingReplica(store, slow, directory, List.of(), 0));
         replica.commit(replica.dataCommand(30_000));
-        replica.run(ofSeconds(2));
+        replica.runFor(ofSeconds(2));
         replica.commit(replica.dataCommand(10));
         long index = replica.raft.status().appliedIndex();
 
-        replica.run(ofSeconds(25));
+        replica.runFor(ofSeconds(25));
         long archivedEarly = replica.status().getArchivedIndex();
-        replica.run(ofSeconds(5));
+        replica.runFor(ofSeconds(5));
 
         assertThat(archivedEarly).isLessThan(index);
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
@@ -244,10 +244,10 @@ final class ArchiverTest {
         long index = replica.raft.status().appliedIndex();
         replica.raft.makeUnreadableUpTo(index);
 
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
         var waiting = replica.status();
         replica.raft.makeUnreadableUpTo(0);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(waiting.getProblem()).contains("cannot read log entry " + index);
         assertThat(waiting.getArchivedIndex()).isLessThan(index);
@@ -260,7 +260,7 @@ final class ArchiverTest {
         replica.commit(replica.dataCommand(10));
         replica.commit(new TrimLog(replica.millis(), replica.raft.status().appliedIndex()));
 
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         JournalHead head = timelineOf(replica).head();
         assertThat(head.gaps()).hasSize(1);
@@ -271,7 +271,7 @@ final class ArchiverTest {
                     .isEqualTo(head.restorablePeriods().get(1).from().timeMillis());
             assertThat(gap.getRecent()).isTrue();
         });
-        replica.skipTime(ofHours(25));
+        replica.advanceClockWithoutRunningTasks(ofHours(25));
         assertThat(replica.status().getGaps(0).getRecent()).isFalse();
     }
 
@@ -279,14 +279,14 @@ final class ArchiverTest {
     void cloneOfTheGroupStopsArchivingAndKeepsServing() {
         ArchivingReplica original = startWithBackup();
         List<LogEntry> copied = original.raft.entries();
-        write(original);
+        commitEntryAndSettle(original);
 
         ArchivingReplica clone = start(copied, 0);
         for (int i = 0; i < 5; i++) {
             clone.commit(clone.dataCommand(20));
         }
-        write(clone);
-        write(original);
+        commitEntryAndSettle(clone);
+        commitEntryAndSettle(original);
 
         assertThat(clone.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(clone.status().getProblem()).contains("a copy of its data directories", "argosy backup reset");
@@ -298,15 +298,15 @@ final class ArchiverTest {
     void resetAfterDivergenceLeavesOneOpenTimelineAndFencesNoGroup() throws IOException {
         ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
-        write(other);
-        write(other);
+        commitEntryAndSettle(other);
+        commitEntryAndSettle(other);
         ArchivingReplica replica = start(older, 0);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
 
-        replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE_TIME);
-        other.run(SETTLE_TIME);
+        replica.configureBackup(Action.RESET, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
+        other.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(archive.currentTimeline().orElseThrow().id())
@@ -319,16 +319,16 @@ final class ArchiverTest {
     void takeOverFencesADivergedGroup() throws IOException {
         ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
-        write(other);
-        write(other);
+        commitEntryAndSettle(other);
+        commitEntryAndSettle(other);
         ArchivingReplica replica = start(older, 0);
-        replica.run(SETTLE_TIME);
-        write(other);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
+        commitEntryAndSettle(other);
+        replica.runFor(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
 
-        takeOver(replica);
-        replica.run(SETTLE_TIME);
+        sealTimelineForTakeOver(replica);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
@@ -337,14 +337,14 @@ final class ArchiverTest {
     void backupResetByACloneDoesNotFenceADivergedGroup() throws IOException {
         ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
-        write(other);
-        write(other);
+        commitEntryAndSettle(other);
+        commitEntryAndSettle(other);
         ArchivingReplica replica = start(older, 0);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
-        other.configure(Action.RESET, Duration.ZERO);
-        other.run(SETTLE_TIME);
-        replica.run(SETTLE_TIME);
+        other.configureBackup(Action.RESET, Duration.ZERO);
+        other.runFor(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(timelineOf(replica).head().seal()).isPresent();
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
@@ -356,7 +356,7 @@ final class ArchiverTest {
 
         var replica =
                 new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, before.raft.entries(), 0);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(replica.status().getProblem()).contains("the store has no journal");
@@ -365,15 +365,15 @@ final class ArchiverTest {
     @Test
     void backupContinuesOnceItsDirectoryIsMounted() throws IOException {
         ArchivingReplica before = startWithBackup();
-        Map<String, byte[]> unmounted = emptyStore();
+        Map<String, byte[]> unmounted = removeAllStoreObjects();
         ArchivingReplica replica = start(before.raft.entries(), 0);
-        write(replica);
+        commitEntryAndSettle(replica);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(store.keys()).isEmpty();
         long index = replica.raft.status().appliedIndex();
 
         unmounted.forEach(store::overwrite);
-        replica.run(SETTLE_TIME.multipliedBy(2));
+        replica.runFor(SETTLE_TIME.multipliedBy(2));
 
         assertThat(replica.status().getProblem()).isEmpty();
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
@@ -381,7 +381,7 @@ final class ArchiverTest {
     }
 
     /** Deletes all objects, and returns them. */
-    private Map<String, byte[]> emptyStore() throws IOException {
+    private Map<String, byte[]> removeAllStoreObjects() throws IOException {
         Map<String, byte[]> objects = new HashMap<>();
         for (String key : store.keys()) {
             objects.put(key, store.get(key, 0, ObjectStore.OBJECT_BYTES_MAX).orElseThrow());
@@ -394,17 +394,17 @@ final class ArchiverTest {
     void directoryThatIsUnmountedUnderAWritingLeaderIsReportedUntilItIsMountedAgain() throws IOException {
         ArchivingReplica replica = startWithBackup();
         long archivedIndex = replica.status().getArchivedIndex();
-        Map<String, byte[]> unmounted = emptyStore();
+        Map<String, byte[]> unmounted = removeAllStoreObjects();
 
-        write(replica);
+        commitEntryAndSettle(replica);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(replica.status().getProblem()).contains("the store has no journal");
         assertThat(replica.status().getArchivedIndex()).isLessThanOrEqualTo(archivedIndex);
 
         long index = replica.raft.status().appliedIndex();
-        emptyStore();
+        removeAllStoreObjects();
         unmounted.forEach(store::overwrite);
-        replica.run(SETTLE_TIME.multipliedBy(2));
+        replica.runFor(SETTLE_TIME.multipliedBy(2));
 
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(timelineOf(replica).head().isRestorable(index)).isTrue();
@@ -414,14 +414,14 @@ final class ArchiverTest {
     @Test
     void storeThatIsEmptiedUnderAnIdleLeaderIsReportedUntilTheBackupIsReset() throws IOException {
         ArchivingReplica replica = startWithBackup();
-        emptyStore();
+        removeAllStoreObjects();
 
-        replica.run(ofMinutes(1).plus(SETTLE_TIME));
+        replica.runFor(ofMinutes(1).plus(SETTLE_TIME));
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(replica.status().getDamage()).isEmpty();
 
-        replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.RESET, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
     }
 
@@ -429,12 +429,12 @@ final class ArchiverTest {
     void deletionOfOlderBackupObjectsIsReportedAsCorruptionWithinAMinute() throws IOException {
         ArchivingReplica replica = startWithBackup();
         List<String> listed = store.keys();
-        write(replica);
+        commitEntryAndSettle(replica);
         for (String key : listed) {
             store.delete(key);
         }
 
-        replica.run(ofMinutes(1));
+        replica.runFor(ofMinutes(1));
 
         assertThat(replica.status().getDamage()).containsPattern("/journal/0+1 is missing");
     }
@@ -444,9 +444,9 @@ final class ArchiverTest {
         ArchivingReplica replica = startWithBackup();
         for (int day = 0; day < 5; day++) {
             replica.commit(new TrimLog(replica.millis(), replica.status().getArchivedIndex()));
-            replica.skipTime(ofDays(1));
-            write(replica);
-            replica.run(ofMinutes(2));
+            replica.advanceClockWithoutRunningTasks(ofDays(1));
+            commitEntryAndSettle(replica);
+            replica.runFor(ofMinutes(2));
             assertThat(replica.status().getDamage()).isEmpty();
         }
 
@@ -458,11 +458,11 @@ final class ArchiverTest {
     void recoveredGroupForksTheTimelineAndFencesTheOldEpoch() throws IOException {
         ArchivingReplica lost = startWithBackup();
         List<LogEntry> survived = lost.raft.entries();
-        write(lost);
+        commitEntryAndSettle(lost);
 
         ArchivingReplica recovered = start(survived, 1);
-        recovered.run(SETTLE_TIME);
-        lost.run(SETTLE_TIME);
+        recovered.runFor(SETTLE_TIME);
+        lost.runFor(SETTLE_TIME);
 
         JournalHead head = timelineOf(recovered).head();
         assertThat(recovered.status().getState()).isEqualTo(State.ARCHIVING);
@@ -476,10 +476,10 @@ final class ArchiverTest {
     @Test
     void recoveryDoesNotUndoATakeOver() throws IOException {
         ArchivingReplica lost = startWithBackup();
-        takeOver(lost);
+        sealTimelineForTakeOver(lost);
 
         ArchivingReplica recovered = start(lost.raft.entries(), 1);
-        recovered.run(SETTLE_TIME);
+        recovered.runFor(SETTLE_TIME);
 
         assertThat(recovered.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
@@ -489,7 +489,7 @@ final class ArchiverTest {
         ArchivingReplica replica = startWithBackup();
         List<Long> acknowledged = new ArrayList<>();
         replica.raft.pauseCommits();
-        replica.configure(Action.HAND_OVER, Duration.ZERO);
+        replica.configureBackup(Action.HAND_OVER, Duration.ZERO);
         // The fence is applied, while the proposal behind it is still waiting for its commit.
         replica.state.backup().onChange(() -> {
             if (acknowledged.isEmpty()) {
@@ -501,10 +501,10 @@ final class ArchiverTest {
                 outcome -> acknowledged.add(replica.raft.status().appliedIndex()));
         replica.raft.resumeCommits();
 
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
         State early = replica.status().getState();
         replica.raft.resumeCommits();
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(early).isEqualTo(State.HANDING_OVER);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
@@ -514,16 +514,16 @@ final class ArchiverTest {
     @Test
     void secondHandOverDoesNotRelyOnTheFirst() {
         ArchivingReplica replica = startWithBackup();
-        replica.configure(Action.HAND_OVER, Duration.ZERO);
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.HAND_OVER, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
 
         replica.ioStalled = true;
-        replica.configure(Action.CANCEL_HAND_OVER, Duration.ZERO);
+        replica.configureBackup(Action.CANCEL_HAND_OVER, Duration.ZERO);
         replica.commit(replica.dataCommand(10));
-        replica.configure(Action.HAND_OVER, Duration.ZERO);
+        replica.configureBackup(Action.HAND_OVER, Duration.ZERO);
         State atOnce = replica.status().getState();
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(atOnce).isEqualTo(State.HANDING_OVER);
         assertThat(replica.status().getState()).isEqualTo(State.HANDING_OVER);
@@ -535,14 +535,14 @@ final class ArchiverTest {
         long firstMillis = replica.status().getRestorableFromMillis();
         replica.clockChecked = false;
         for (int day = 0; day < 5; day++) {
-            replica.skipTime(ofDays(1));
-            write(replica);
+            replica.advanceClockWithoutRunningTasks(ofDays(1));
+            commitEntryAndSettle(replica);
         }
-        replica.skipTime(ofHours(1));
+        replica.advanceClockWithoutRunningTasks(ofHours(1));
         long uncheckedMillis = replica.status().getRestorableFromMillis();
 
         replica.clockChecked = true;
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(uncheckedMillis).isEqualTo(firstMillis);
         assertThat(replica.millis() - replica.status().getRestorableFromMillis())
@@ -558,13 +558,13 @@ final class ArchiverTest {
                 .orElseThrow();
         store.delete(chunk);
 
-        replica.skipTime(ofDays(1));
-        replica.run(SETTLE_TIME);
+        replica.advanceClockWithoutRunningTasks(ofDays(1));
+        replica.runFor(SETTLE_TIME);
         String damage = replica.state.backup().current().progress().corruption();
-        replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE_TIME);
-        replica.skipTime(ofDays(1));
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.RESET, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
+        replica.advanceClockWithoutRunningTasks(ofDays(1));
+        replica.runFor(SETTLE_TIME);
 
         assertThat(damage).contains(chunk);
         assertThat(replica.status().getDamage()).isEmpty();
@@ -575,8 +575,8 @@ final class ArchiverTest {
     @Test
     void alteredCheckpointPieceIsNoLongerReusedAndIsReportedUntilItExpires() throws IOException {
         ArchivingReplica replica = start(List.of(), 0);
-        replica.constantSnapshots = true;
-        enable(replica);
+        replica.snapshotsAreIdentical = true;
+        enableBackup(replica);
         String piece = store.keys().stream()
                 .filter(key -> key.contains("/state/"))
                 .findFirst()
@@ -585,26 +585,26 @@ final class ArchiverTest {
         bytes[bytes.length - 1] ^= 1;
         store.overwrite(piece, bytes);
 
-        replica.skipTime(ofDays(1));
-        write(replica);
+        replica.advanceClockWithoutRunningTasks(ofDays(1));
+        commitEntryAndSettle(replica);
         assertThat(replica.status().getDamage()).contains(piece);
 
-        replica.skipTime(ofHours(2));
-        write(replica);
+        replica.advanceClockWithoutRunningTasks(ofHours(2));
+        commitEntryAndSettle(replica);
         var verified = archive.verify(true, VerificationProgress.NONE);
         assertThat(verified.timelines().get(0).periods()).hasSize(1);
         assertThat(replica.status().getVerifiedMillis()).isGreaterThan(replica.millis() - 2 * SETTLE_TIME.toMillis());
         assertThat(replica.status().getDamage()).contains(piece);
 
-        replica.skipTime(ofDays(3));
-        write(replica);
-        replica.skipTime(ofHours(1));
-        write(replica);
+        replica.advanceClockWithoutRunningTasks(ofDays(3));
+        commitEntryAndSettle(replica);
+        replica.advanceClockWithoutRunningTasks(ofHours(1));
+        commitEntryAndSettle(replica);
         assertThat(replica.status().getDamage()).isEmpty();
     }
 
     /** Runs the daily verification, and an action while the verification waits for the first journal record. */
-    private void duringVerification(ArchivingReplica replica, Runnable action) {
+    private void runDuringVerification(ArchivingReplica replica, Runnable action) {
         // Only a verification downloads a head marker.
         AtomicBoolean verifying = new AtomicBoolean();
         store.setFaults((operation, key) -> {
@@ -616,8 +616,8 @@ final class ArchiverTest {
             }
             return Fault.NONE;
         });
-        replica.skipTime(ofDays(1));
-        replica.run(SETTLE_TIME);
+        replica.advanceClockWithoutRunningTasks(ofDays(1));
+        replica.runFor(SETTLE_TIME);
     }
 
     @Test
@@ -625,9 +625,9 @@ final class ArchiverTest {
         ArchivingReplica replica = startWithBackup();
         List<Boolean> overdue = new ArrayList<>();
 
-        duringVerification(replica, () -> {
-            replica.skipTime(ofHours(4));
-            write(replica);
+        runDuringVerification(replica, () -> {
+            replica.advanceClockWithoutRunningTasks(ofHours(4));
+            commitEntryAndSettle(replica);
             overdue.add(replica.status().getCheckpointOverdue());
         });
 
@@ -639,9 +639,9 @@ final class ArchiverTest {
         ArchivingReplica replica = startWithBackup();
         List<String> laterRequests = new ArrayList<>();
 
-        duringVerification(replica, () -> {
-            replica.configure(Action.DISABLE, Duration.ZERO);
-            replica.run(SETTLE_TIME);
+        runDuringVerification(replica, () -> {
+            replica.configureBackup(Action.DISABLE, Duration.ZERO);
+            replica.runFor(SETTLE_TIME);
             store.setFaults((operation, key) -> {
                 laterRequests.add(key);
                 return Fault.NONE;
@@ -658,8 +658,8 @@ final class ArchiverTest {
         store.setFaults((operation, key) ->
                 operation == Operation.LIST && key.endsWith("/manifest/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        replica.skipTime(ofHours(2));
-        write(replica);
+        replica.advanceClockWithoutRunningTasks(ofHours(2));
+        commitEntryAndSettle(replica);
 
         assertThat(replica.status().getProblem()).contains("cannot delete expired objects");
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
@@ -670,8 +670,8 @@ final class ArchiverTest {
         ArchivingReplica replica = start(List.of(), 0);
         store.setFaults((operation, key) -> key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        replica.configure(Action.ENABLE, ofDays(2));
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.ENABLE, ofDays(2));
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.FAILING);
     }
@@ -682,11 +682,11 @@ final class ArchiverTest {
         store.setFaults((operation, key) ->
                 operation == Operation.CREATE && key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        replica.skipTime(ofHours(2));
-        write(replica);
+        replica.advanceClockWithoutRunningTasks(ofHours(2));
+        commitEntryAndSettle(replica);
         boolean early = replica.status().getCheckpointOverdue();
-        replica.skipTime(ofHours(2));
-        write(replica);
+        replica.advanceClockWithoutRunningTasks(ofHours(2));
+        commitEntryAndSettle(replica);
 
         assertThat(early).isFalse();
         assertThat(replica.status().getCheckpointOverdue()).isTrue();
@@ -694,21 +694,21 @@ final class ArchiverTest {
     }
 
     @Test
-    void probeRejectsOnlyTheFencedGroupBeforeItsSuccessorHasBegunATimeline() throws IOException {
+    void storeProbeRejectsOnlyTheFencedGroupUntilItsSuccessorStartsATimeline() throws IOException {
         ArchivingReplica leader = startWithBackup();
-        takeOver(leader);
+        sealTimelineForTakeOver(leader);
         StoreProbe probe = leader.archiver.probe();
 
         var fenced = probe.probeAsLeader(leader.raft.status().groupUuid().orElseThrow(), probe::probeAsFollower);
         var promotedCopy = probe.probeAsLeader(new UUID(8, 8), probe::probeAsFollower);
-        leader.run(Duration.ZERO);
+        leader.runFor(Duration.ZERO);
 
         assertThat(fenced.join()).get().asString().contains("has taken over", "its own backup.url");
         assertThat(promotedCopy.join()).isEmpty();
     }
 
     @Test
-    void probeFindsAReplicaWithAnotherStoreAndTheBackupOfAnotherCluster() {
+    void storeProbeDetectsAReplicaWithADifferentStoreAndAnotherClustersBackup() {
         ArchivingReplica leader = startWithBackup();
         var elsewhere = new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, List.of(), 0);
         List<String> keys = store.keys();
@@ -716,14 +716,14 @@ final class ArchiverTest {
 
         var otherStore = leader.archiver.probe().probeAsLeader(groupUuid, probe -> {
             var response = elsewhere.archiver.probe().probeAsFollower(probe);
-            elsewhere.run(Duration.ZERO);
+            elsewhere.runFor(Duration.ZERO);
             return response;
         });
         var otherCluster = leader.archiver
                 .probe()
                 .probeAsLeader(new UUID(7, 7), probe -> CompletableFuture.completedFuture(Optional.empty()));
         var sameStore = leader.archiver.probe().probeAsLeader(groupUuid, leader.archiver.probe()::probeAsFollower);
-        leader.run(Duration.ZERO);
+        leader.runFor(Duration.ZERO);
 
         assertThat(otherStore.join().orElseThrow()).contains("All replicas need the same bucket");
         assertThat(otherCluster.join().orElseThrow()).contains("another cluster");

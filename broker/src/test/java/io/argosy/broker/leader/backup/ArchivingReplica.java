@@ -35,7 +35,7 @@ import java.util.concurrent.CompletableFuture;
 /** The leader of a one-replica broker group with only its archiver, on virtual time and on the test's thread. */
 final class ArchivingReplica implements ScheduledTaskThread {
 
-    private record Task(long atMillis, long order, Runnable action) {}
+    private record Task(long atMillis, long sequence, Runnable action) {}
 
     final ReplicatedState state = ReplicatedState.of(new InMemoryStateStore());
     final SingleNodeRaft raft;
@@ -49,16 +49,16 @@ final class ArchivingReplica implements ScheduledTaskThread {
     boolean clockChecked = true;
 
     /** Whether all snapshots have the same content, so that checkpoints share their only piece. */
-    boolean constantSnapshots;
+    boolean snapshotsAreIdentical;
 
     /** How often an upload has paused. */
     int uploadPauseCount;
 
     private final PriorityQueue<Task> tasks =
-            new PriorityQueue<>(Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::order));
+            new PriorityQueue<>(Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::sequence));
     private final List<Runnable> leadershipListeners = new ArrayList<>();
     private long nowMillis;
-    private long order;
+    private long nextTaskSequence;
 
     /** @param log the entries that the replica starts with */
     ArchivingReplica(ObjectStore store, BackupConfig config, Path directory, List<LogEntry> log, long recoveryEpoch) {
@@ -73,7 +73,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
                     long index = raft.status().appliedIndex();
                     Files.writeString(
                             Files.createDirectory(target).resolve("state"),
-                            constantSnapshots ? "state" : "state at " + index);
+                            snapshotsAreIdentical ? "state" : "state at " + index);
                     return index;
                 },
                 directory,
@@ -125,12 +125,13 @@ final class ArchivingReplica implements ScheduledTaskThread {
         raft.propose(payload, LogEntry.crcOf(payload), result -> {});
     }
 
-    void configure(ConfigureBackup.Action action, Duration window) {
+    void configureBackup(ConfigureBackup.Action action, Duration window) {
         commit(new ConfigureBackup(nowMillis, action, window));
     }
 
     /** Starts an operator's change with all its checks. */
-    CompletableFuture<Outcome<Optional<String>>> request(ConfigureBackup.Action action, boolean acceptTwoPrimaries) {
+    CompletableFuture<Outcome<Optional<String>>> requestBackupChange(
+            ConfigureBackup.Action action, boolean acceptTwoPrimaries) {
         return archiver.control()
                 .change(
                         new BackupControl.Request(action, Duration.ZERO, acceptTwoPrimaries),
@@ -140,7 +141,8 @@ final class ArchivingReplica implements ScheduledTaskThread {
     /** Returns a command of about the given size, at most 60,000 bytes, that a closed fence rejects. */
     Command dataCommand(int bytes) {
         return new UpdateConsumerMetadata(
-                nowMillis, List.of(new UpdateConsumerMetadata.Change("x".repeat(bytes), new UUID(1, 1), ++order)));
+                nowMillis,
+                List.of(new UpdateConsumerMetadata.Change("x".repeat(bytes), new UUID(1, 1), ++nextTaskSequence)));
     }
 
     BackupInfo status() {
@@ -148,7 +150,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     }
 
     /** Runs all tasks of the next period. */
-    void run(Duration time) {
+    void runFor(Duration time) {
         long endMillis = nowMillis + time.toMillis();
         while (!tasks.isEmpty() && tasks.peek().atMillis <= endMillis) {
             Task task = tasks.remove();
@@ -159,7 +161,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     }
 
     /** Advances the time without running a task. */
-    void skipTime(Duration time) {
+    void advanceClockWithoutRunningTasks(Duration time) {
         nowMillis += time.toMillis();
     }
 
@@ -169,12 +171,12 @@ final class ArchivingReplica implements ScheduledTaskThread {
 
     @Override
     public void execute(Runnable task) {
-        after(0, task);
+        scheduleAfter(0, task);
     }
 
     @Override
-    public Runnable after(long millis, Runnable action) {
-        Task task = new Task(nowMillis + millis, order++, action);
+    public Runnable scheduleAfter(long millis, Runnable action) {
+        Task task = new Task(nowMillis + millis, nextTaskSequence++, action);
         tasks.add(task);
         return () -> tasks.remove(task);
     }

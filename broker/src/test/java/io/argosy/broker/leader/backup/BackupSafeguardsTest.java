@@ -43,8 +43,8 @@ final class BackupSafeguardsTest {
 
     private static final Duration SETTLE_TIME = ofSeconds(12);
     private static final FaultPolicy STORE_DOWN = (operation, key) -> Fault.DROP_REQUEST;
-    private static final UUID OTHER = new UUID(7, 7);
-    private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, OTHER, 1);
+    private static final UUID OTHER_UUID = new UUID(7, 7);
+    private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, OTHER_UUID, 1);
 
     @TempDir
     private Path directory;
@@ -56,9 +56,9 @@ final class BackupSafeguardsTest {
     private UUID timeline;
 
     @BeforeEach
-    void enable() {
+    void enableBackup() {
         replica = start(store, List.of());
-        assertThat(rejection(Action.ENABLE, false)).isEmpty();
+        assertThat(rejectionMessageOf(Action.ENABLE, false)).isEmpty();
         timeline = UUID.fromString(replica.status().getTimeline());
     }
 
@@ -67,41 +67,41 @@ final class BackupSafeguardsTest {
                 at, BackupConfig.toDirectory(directory, ofSeconds(5), ofMinutes(10)), directory, log, 0);
     }
 
-    private void raiseLevel() {
+    private void raiseFeatureLevel() {
         replica.commit(new RaiseFeatureLevel(replica.millis(), Feature.LEVEL_SUPPORTED));
     }
 
     /** Runs a change, and returns its error or an empty string. */
-    private String rejection(Action action, boolean acceptTwoPrimaries) {
-        var outcome = replica.request(action, acceptTwoPrimaries);
-        replica.run(SETTLE_TIME);
+    private String rejectionMessageOf(Action action, boolean acceptTwoPrimaries) {
+        var outcome = replica.requestBackupChange(action, acceptTwoPrimaries);
+        replica.runFor(SETTLE_TIME);
         assertThat(outcome).isCompleted();
         return ((Outcome.Done<Optional<String>>) outcome.join()).result().orElse("");
     }
 
     private HandOverMark handOver() {
-        raiseLevel();
-        assertThat(rejection(Action.HAND_OVER, false)).isEmpty();
-        return mark();
+        raiseFeatureLevel();
+        assertThat(rejectionMessageOf(Action.HAND_OVER, false)).isEmpty();
+        return currentHandOverMark();
     }
 
-    private HandOverMark mark() {
+    private HandOverMark currentHandOverMark() {
         return HandOverMark.parse(replica.status().getHandOverMark());
     }
 
-    private JournalHead head() throws IOException {
+    private JournalHead journalHead() throws IOException {
         return archive.timeline(timeline).orElseThrow().head();
     }
 
     private boolean acceptsWrites() {
-        return replica.proposer.fence().problem().isEmpty();
+        return replica.proposer.fence().closedReason().isEmpty();
     }
 
     /** Lets the time pass and takes a checkpoint. Returns the earliest time that is then restorable. */
-    private long restorableAfter(Duration time) {
-        replica.skipTime(time);
+    private long earliestRestorableMillisAfter(Duration time) {
+        replica.advanceClockWithoutRunningTasks(time);
         replica.commit(replica.dataCommand(10));
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
         return replica.status().getRestorableFromMillis();
     }
 
@@ -113,36 +113,36 @@ final class BackupSafeguardsTest {
 
         replica = start(store, replica.raft.entries());
         assertThat(acceptsWrites()).isFalse();
-        assertThat(rejection(Action.DISABLE, true)).contains("is being handed over");
-        assertThat(rejection(Action.ENABLE, true)).contains("is being handed over");
+        assertThat(rejectionMessageOf(Action.DISABLE, true)).contains("is being handed over");
+        assertThat(rejectionMessageOf(Action.ENABLE, true)).contains("is being handed over");
 
         assertThat(handOver()).isEqualTo(mark);
         assertThat(mark.index()).isGreaterThanOrEqualTo(acknowledged);
-        assertThat(mark.isActiveIn(head())).isTrue();
+        assertThat(mark.isActiveIn(journalHead())).isTrue();
     }
 
     @Test
     void belowTheFeatureLevelHandOverWritesNoMarkButCancellingItNeedsTheStore() throws IOException {
-        rejection(Action.HAND_OVER, false);
+        rejectionMessageOf(Action.HAND_OVER, false);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
-        assertThat(head().handOverIndex()).isEmpty();
+        assertThat(journalHead().handOverIndex()).isEmpty();
 
         store.setFaults(STORE_DOWN);
-        assertThat(rejection(Action.CANCEL_HAND_OVER, false)).contains("keeps rejecting clients");
+        assertThat(rejectionMessageOf(Action.CANCEL_HAND_OVER, false)).contains("keeps rejecting clients");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
-    void handOverMarkStaysWithdrawnWhileUnfencingIsInFlight(Action action) throws IOException {
+    void backupIsNotMarkedHandedOverAgainWhileTheCancellationIsUncommitted(Action action) throws IOException {
         handOver();
         replica.raft.pauseCommits();
-        var unused = replica.request(action, false);
-        replica.run(SETTLE_TIME);
-        assertThat(head().handOverIndex()).isEmpty();
+        var unused = replica.requestBackupChange(action, false);
+        replica.runFor(SETTLE_TIME);
+        assertThat(journalHead().handOverIndex()).isEmpty();
         assertThat(acceptsWrites()).isFalse();
 
         replica.raft.resumeCommits();
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
     }
 
@@ -151,23 +151,23 @@ final class BackupSafeguardsTest {
     void groupStaysFencedIfTheStoreIsReadOnlyUnresponsiveOrDifferent(Action action) {
         handOver();
         store.setFaults((operation, key) -> operation == Operation.CREATE ? Fault.DROP_REQUEST : Fault.NONE);
-        assertThat(rejection(action, false)).contains("injected fault");
+        assertThat(rejectionMessageOf(action, false)).contains("injected fault");
         replica.ioStalled = true;
-        assertThat(rejection(action, false)).contains("did not respond");
+        assertThat(rejectionMessageOf(action, false)).contains("did not respond");
         replica = start(new InMemoryStore(), replica.raft.entries());
-        assertThat(rejection(action, false)).contains("lacks that timeline", "--accept-two-primaries");
+        assertThat(rejectionMessageOf(action, false)).contains("lacks that timeline", "--accept-two-primaries");
         assertThat(acceptsWrites()).isFalse();
 
-        assertThat(rejection(action, true)).isEmpty();
+        assertThat(rejectionMessageOf(action, true)).isEmpty();
         assertThat(acceptsWrites()).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
     void backupChangeFailsAfterAPreviouslyUndetectedTakeOver(Action action) throws IOException {
-        archive.sealAtMark(handOver(), TAKE_OVER);
+        archive.sealIfHandOverActive(handOver(), TAKE_OVER);
 
-        assertThat(rejection(action, true)).contains("taken over");
+        assertThat(rejectionMessageOf(action, true)).contains("taken over");
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
@@ -175,31 +175,31 @@ final class BackupSafeguardsTest {
     void handOverMarkIsWithdrawnWhenTheStoreRecoversAfterAForcedCancellation() throws IOException {
         handOver();
         store.setFaults(STORE_DOWN);
-        assertThat(rejection(Action.CANCEL_HAND_OVER, true)).isEmpty();
+        assertThat(rejectionMessageOf(Action.CANCEL_HAND_OVER, true)).isEmpty();
 
         store.setFaults(FaultPolicy.NONE);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
-        assertThat(head().handOverIndex()).isEmpty();
+        assertThat(journalHead().handOverIndex()).isEmpty();
     }
 
     @Test
     void termChangeDuringHandOverCancellationKeepsTheFenceAndWritesANewMark() throws IOException {
         handOver();
-        var outcome = replica.request(Action.CANCEL_HAND_OVER, false);
+        var outcome = replica.requestBackupChange(Action.CANCEL_HAND_OVER, false);
         replica.term += 2;
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(outcome).isCompletedWithValueMatching(Outcome.NotLeader.class::isInstance);
-        assertThat(mark().isActiveIn(head())).isTrue();
+        assertThat(currentHandOverMark().isActiveIn(journalHead())).isTrue();
     }
 
     @Test
     void resetDoesNotLiftAFenceThatWasRequestedDuringItsChecks() {
-        raiseLevel();
-        var reset = replica.request(Action.RESET, false);
+        raiseFeatureLevel();
+        var reset = replica.requestBackupChange(Action.RESET, false);
 
-        String rejection = rejection(Action.HAND_OVER, false);
+        String rejection = rejectionMessageOf(Action.HAND_OVER, false);
 
         assertThat(reset).isCompleted();
         assertThat(acceptsWrites()).isEqualTo(!rejection.isEmpty());
@@ -208,20 +208,20 @@ final class BackupSafeguardsTest {
     @Test
     void timelineSealFencesWritesBeforeItIsReplicated() throws IOException {
         archive.seal(timeline, TAKE_OVER);
-        replica.raft.rejectWith(new ProposeResult.Busy("the log is full"));
+        replica.raft.rejectProposalsWith(new ProposeResult.Busy("the log is full"));
 
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(acceptsWrites()).isFalse();
     }
 
     @Test
     void unreadableTimelineDoesNotHideTheTakeOverOfADisabledBackup() throws IOException {
-        rejection(Action.DISABLE, false);
-        store.overwrite("g1/" + OTHER + "/journal/0000000000000000001", new byte[1]);
+        rejectionMessageOf(Action.DISABLE, false);
+        store.overwrite("g1/" + OTHER_UUID + "/journal/0000000000000000001", new byte[1]);
         archive.seal(timeline, TAKE_OVER);
 
-        assertThat(rejection(Action.ENABLE, false)).contains("unreadable");
+        assertThat(rejectionMessageOf(Action.ENABLE, false)).contains("unreadable");
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
@@ -229,12 +229,12 @@ final class BackupSafeguardsTest {
     void takeOverStartsNoTimelineInTheStoreOfAnotherCluster() throws IOException {
         InMemoryStore foreign = new InMemoryStore();
         new Archive(foreign, ArchiveKeys.NONE, "g1")
-                .openWriter(OTHER, new TimelineOwner(OTHER, 0), new LogPosition(0, 0, 1, 0), 1);
+                .openWriter(OTHER_UUID, new TimelineOwner(OTHER_UUID, 0), new LogPosition(0, 0, 1, 0), 1);
         List<String> keys = foreign.keys();
         replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
 
         replica = start(foreign, replica.raft.entries());
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.FAILING);
         assertThat(replica.status().getProblem()).contains("another cluster");
@@ -253,12 +253,12 @@ final class BackupSafeguardsTest {
                 throw new UncheckedIOException(e);
             }
         });
-        restorableAfter(ofDays(1));
+        earliestRestorableMillisAfter(ofDays(1));
         assertThat(replica.status().getState()).isEqualTo(State.FAILING);
 
         replica = start(store, replica.raft.entries());
-        replica.run(SETTLE_TIME);
-        assertThat(rejection(Action.HAND_OVER, false)).contains("backup.s3.createOnlyHeader");
+        replica.runFor(SETTLE_TIME);
+        assertThat(rejectionMessageOf(Action.HAND_OVER, false)).contains("backup.s3.createOnlyHeader");
     }
 
     @Test
@@ -267,42 +267,42 @@ final class BackupSafeguardsTest {
             throw new NoClassDefFoundError("jdk/net/Sockets");
         });
 
-        assertThat(rejection(Action.RESET, false)).contains("NoClassDefFoundError: jdk/net/Sockets");
+        assertThat(rejectionMessageOf(Action.RESET, false)).contains("NoClassDefFoundError: jdk/net/Sockets");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"ALTER", "ENABLE"})
-    void shorterWindowDeletesNothingForAnHourEvenAfterARestart(Action action) {
-        raiseLevel();
-        long first = restorableAfter(ofHours(2));
-        restorableAfter(ofHours(2));
-        replica.configure(action, ofMinutes(1));
+    void shortenedBackupWindowDeletesNothingForAnHourEvenAfterARestart(Action action) {
+        raiseFeatureLevel();
+        long first = earliestRestorableMillisAfter(ofHours(2));
+        earliestRestorableMillisAfter(ofHours(2));
+        replica.configureBackup(action, ofMinutes(1));
         replica = start(store, replica.raft.entries());
 
-        assertThat(restorableAfter(ofMinutes(59))).isEqualTo(first);
-        assertThat(restorableAfter(ofMinutes(11))).isGreaterThan(first);
+        assertThat(earliestRestorableMillisAfter(ofMinutes(59))).isEqualTo(first);
+        assertThat(earliestRestorableMillisAfter(ofMinutes(11))).isGreaterThan(first);
     }
 
     @Test
-    void earlierTimelineOutlivesAShorterWindowForAnHourDespiteDisableAndReset() throws IOException {
-        raiseLevel();
-        rejection(Action.DISABLE, false);
-        replica.configure(Action.ENABLE, ofMinutes(1));
-        rejection(Action.RESET, false);
+    void oldTimelineIsKeptAnHourAfterTheBackupWindowShrinksDespiteDisableAndReset() throws IOException {
+        raiseFeatureLevel();
+        rejectionMessageOf(Action.DISABLE, false);
+        replica.configureBackup(Action.ENABLE, ofMinutes(1));
+        rejectionMessageOf(Action.RESET, false);
 
-        restorableAfter(ofMinutes(58));
+        earliestRestorableMillisAfter(ofMinutes(58));
         assertThat(archive.timelineIds()).contains(timeline);
-        restorableAfter(ofMinutes(11));
+        earliestRestorableMillisAfter(ofMinutes(11));
         assertThat(archive.timelineIds()).doesNotContain(timeline);
     }
 
     @Test
-    void restoreStartsAGracePeriodButOnlyAtTheFeatureLevel() {
-        replica.configure(Action.ALTER, ofMinutes(1));
+    void restoreSuspendsBackupExpiryOnlyIfTheFeatureLevelSupportsIt() {
+        replica.configureBackup(Action.ALTER, ofMinutes(1));
         replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
         assertThat(replica.state.backup().current().graceUntilMillis()).isZero();
 
-        raiseLevel();
+        raiseFeatureLevel();
         replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
         assertThat(replica.status().getGraceUntilMillis())
                 .isEqualTo(replica.millis() + ofHours(1).toMillis());
@@ -310,10 +310,10 @@ final class BackupSafeguardsTest {
 
     @Test
     void clockThatJumpsAheadDeletesNothingForAnHour() {
-        long first = restorableAfter(ofHours(2));
+        long first = earliestRestorableMillisAfter(ofHours(2));
 
-        assertThat(restorableAfter(ofDays(365))).isEqualTo(first);
-        assertThat(restorableAfter(ofMinutes(58))).isEqualTo(first);
-        assertThat(restorableAfter(ofMinutes(11))).isGreaterThan(first);
+        assertThat(earliestRestorableMillisAfter(ofDays(365))).isEqualTo(first);
+        assertThat(earliestRestorableMillisAfter(ofMinutes(58))).isEqualTo(first);
+        assertThat(earliestRestorableMillisAfter(ofMinutes(11))).isGreaterThan(first);
     }
 }

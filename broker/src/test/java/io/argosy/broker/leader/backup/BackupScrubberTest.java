@@ -37,12 +37,12 @@ final class BackupScrubberTest {
     private ArchivingReplica startWithBackup(long rate, int level) {
         ArchivingReplica replica = start(rate, List.of());
         replica.commit(new RaiseFeatureLevel(replica.millis(), level));
-        replica.configure(ConfigureBackup.Action.ENABLE, ofDays(2));
+        replica.configureBackup(ConfigureBackup.Action.ENABLE, ofDays(2));
         for (int i = 0; i < 30; i++) {
             replica.commit(replica.dataCommand(10));
-            replica.run(ofSeconds(6));
+            replica.runFor(ofSeconds(6));
         }
-        replica.skipTime(ofHours(1));
+        replica.advanceClockWithoutRunningTasks(ofHours(1));
         return replica;
     }
 
@@ -61,7 +61,7 @@ final class BackupScrubberTest {
         return key;
     }
 
-    private boolean isIntact() throws IOException {
+    private boolean isBackupIntact() throws IOException {
         return new Archive(store, ArchiveKeys.NONE, "g1")
                 .verify(true, VerificationProgress.NONE)
                 .isIntact();
@@ -72,39 +72,39 @@ final class BackupScrubberTest {
         long oneObjectPerSecond = 64 << 10;
         ArchivingReplica replica = startWithBackup(oneObjectPerSecond, Feature.SALVAGE.level());
         corruptOldestChunk();
-        replica.run(ofSeconds(35));
-        assertThat(isIntact()).isFalse();
+        replica.runFor(ofSeconds(35));
+        assertThat(isBackupIntact()).isFalse();
 
         for (int leader = 0; leader < 2; leader++) {
             replica = nextLeader(replica, oneObjectPerSecond);
-            replica.run(ofSeconds(35));
+            replica.runFor(ofSeconds(35));
         }
 
-        assertThat(isIntact()).isTrue();
+        assertThat(isBackupIntact()).isTrue();
         assertThat(replica.status().getDamage()).isEmpty();
         assertThat(store.keys()).filteredOn(key -> key.contains("/scrub/")).hasSize(1);
     }
 
     @Test
-    void damageIsReportedAcrossLeadersUntilItIsRepaired() throws IOException {
+    void corruptionIsReportedAcrossLeadersUntilItIsRepaired() throws IOException {
         ArchivingReplica replica = startWithBackup(1 << 20, Feature.SALVAGE.level() - 1);
         String chunk = corruptOldestChunk();
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.DELETE && key.equals(chunk)
                 ? InMemoryStore.Fault.DROP_REQUEST
                 : InMemoryStore.Fault.NONE);
-        replica.run(ofSeconds(40));
+        replica.runFor(ofSeconds(40));
         assertThat(replica.status().getDamage()).contains(chunk, "cannot be uploaded again");
 
         store.setFaults(InMemoryStore.FaultPolicy.NONE);
         replica = nextLeader(replica, 0);
-        replica.skipTime(ofHours(2));
-        replica.run(ofSeconds(20));
+        replica.advanceClockWithoutRunningTasks(ofHours(2));
+        replica.runFor(ofSeconds(20));
         assertThat(replica.status().getDamage()).contains(chunk, "affects entries");
 
         replica = nextLeader(replica, 1 << 20);
-        replica.run(ofSeconds(20));
-        replica.skipTime(ofHours(2));
-        replica.run(ofSeconds(20));
+        replica.runFor(ofSeconds(20));
+        replica.advanceClockWithoutRunningTasks(ofHours(2));
+        replica.runFor(ofSeconds(20));
         assertThat(replica.status().getDamage()).isEmpty();
         assertThat(store.keys()).as("below the feature level").noneMatch(key -> key.contains("/scrub/"));
     }

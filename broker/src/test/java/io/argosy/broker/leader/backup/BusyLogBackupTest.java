@@ -51,9 +51,9 @@ final class BusyLogBackupTest {
         return replica.raft.status().appliedIndex();
     }
 
-    private void enable() {
-        replica.configure(Action.ENABLE, ofDays(2));
-        replica.run(SETTLE_TIME);
+    private void enableBackup() {
+        replica.configureBackup(Action.ENABLE, ofDays(2));
+        replica.runFor(SETTLE_TIME);
     }
 
     @Test
@@ -61,12 +61,12 @@ final class BusyLogBackupTest {
         long oldIndex = write(1);
         // The oldest entries stay unreadable until retention has deleted them.
         replica.raft.makeUnreadableUpTo(oldIndex);
-        enable();
+        enableBackup();
         replica.commit(new TrimLog(replica.millis(), oldIndex));
         replica.raft.makeUnreadableUpTo(0);
 
         long newIndex = write(1);
-        replica.run(SETTLE_TIME.multipliedBy(2));
+        replica.runFor(SETTLE_TIME.multipliedBy(2));
 
         JournalHead head = new Archive(store, ArchiveKeys.NONE, "g1")
                 .currentTimeline()
@@ -75,7 +75,7 @@ final class BusyLogBackupTest {
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(replica.status().getGapsList()).isEmpty();
         assertThat(head.gaps()).hasSize(1);
-        assertThat(head.interruptions()).isEmpty();
+        assertThat(head.gapsEndingRestorablePeriods()).isEmpty();
         assertThat(head.restorablePeriods())
                 .singleElement()
                 .satisfies(period -> assertThat(period.to().index()).isGreaterThanOrEqualTo(newIndex));
@@ -83,10 +83,10 @@ final class BusyLogBackupTest {
 
     @Test
     void uploadPausesWhileTheBackupIsCurrent() {
-        enable();
+        enableBackup();
 
         long index = write(1_000_000);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
         assertThat(replica.uploadPauseCount)
@@ -96,11 +96,11 @@ final class BusyLogBackupTest {
 
     @Test
     void onlyTheLastChunkOfABacklogIsUploadedWithPauses() {
-        enable();
+        enableBackup();
 
         // Two full chunks, and a rest that is too small for a pause.
         long index = write(16_900_000);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
         assertThat(replica.uploadPauseCount)
@@ -110,15 +110,15 @@ final class BusyLogBackupTest {
 
     @Test
     void backlogIsReadIntoReusedBuffersThatOutliveFailedUploads() throws IOException {
-        enable();
-        replica.raft.cacheEntries(false);
+        enableBackup();
+        replica.raft.setCacheEnabled(false);
         long firstIndex = replica.raft.status().appliedIndex() + 1;
         Set<String> failedOnce = new HashSet<>();
         store.setFaults(
                 (operation, key) -> key.contains("/log/") && failedOnce.add(key) ? Fault.DROP_REQUEST : Fault.NONE);
 
         long lastIndex = write((ChunkPipeline.UPLOADS_MAX + 2) * ChunkBuilder.TARGET_BYTES);
-        replica.run(SETTLE_TIME);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.raft.readBufferCount()).isEqualTo(ChunkPipeline.UPLOADS_MAX);
         EntryReader backup = new Archive(store, ArchiveKeys.NONE, "g1")
@@ -137,16 +137,16 @@ final class BusyLogBackupTest {
 
     @Test
     void chunksOfOneSecondShareAJournalRecord() {
-        enable();
+        enableBackup();
         long recordsBefore = countKeys("/journal/");
         long chunksBefore = countKeys("/log/");
 
         long index = 0;
         for (int i = 0; i < 5; i++) {
             index = write(ChunkBuilder.TARGET_BYTES);
-            replica.run(Duration.ofMillis(200));
+            replica.runFor(Duration.ofMillis(200));
         }
-        replica.run(Duration.ofMillis(300));
+        replica.runFor(Duration.ofMillis(300));
 
         assertThat(replica.status().getArchivedIndex()).isEqualTo(index);
         assertThat(countKeys("/log/") - chunksBefore).isEqualTo(5);
@@ -161,11 +161,11 @@ final class BusyLogBackupTest {
 
     @Test
     void handOverIsUploadedWithoutPauses() {
-        enable();
+        enableBackup();
 
         write(1_000_000);
-        replica.configure(Action.HAND_OVER, Duration.ZERO);
-        replica.run(SETTLE_TIME);
+        replica.configureBackup(Action.HAND_OVER, Duration.ZERO);
+        replica.runFor(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
         assertThat(replica.uploadPauseCount).isZero();

@@ -33,16 +33,16 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
         leader.commit(new CreateTopic(loop.millis(), "bills", 1, Duration.ofDays(3)));
     }
 
-    private Claim.Held claim(Message message) {
+    private Claim.ClaimedLeases claimInputMessage(Message message) {
         List<Claim> claims = new ArrayList<>();
         ConsumedMessage input =
                 new ConsumedMessage("g", "orders", message.getSystemProperties().getReceiptHandle());
         consumeService.ackClaimer().claim(List.of(input), client("grpc-java"), claims::add);
         loop.runUntilIdle();
-        return (Claim.Held) claims.get(0);
+        return (Claim.ClaimedLeases) claims.get(0);
     }
 
-    private Outcome store(Claim.Held held, String id) {
+    private Outcome storeOutputMessage(Claim.ClaimedLeases held, String id) {
         ByteString bytes =
                 textMessage("bills", propertiesWithId(id), "bill").build().toByteString();
         int topicId = leader.topics.topic("bills").orElseThrow().topicId();
@@ -58,16 +58,16 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
     @Test
     void inputWhoseLeaseIsRenewedIsNotRedelivered() {
         Message order = receive(false).messages().get(0);
-        Claim.Held held = claim(order);
+        Claim.ClaimedLeases held = claimInputMessage(order);
 
-        assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
+        assertThat(storeOutputMessage(held, "a")).isEqualTo(Outcome.DONE);
         changeInvisibility(order, 30, "grpc-java");
         held.onAcked().run();
         loop.runUntilIdle();
         advanceTime(31);
 
         assertThat(lag()).isZero();
-        assertThat(receive(false).answered()).isFalse();
+        assertThat(receive(false).hasResponse()).isFalse();
     }
 
     @Test
@@ -76,8 +76,8 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
         advanceTime(11);
         Message again = receive(false).messages().get(0);
 
-        assertThat(store(claim(order), "a")).isEqualTo(Outcome.NO_CAUSE);
-        assertThat(store(claim(again), "b")).isEqualTo(Outcome.DONE);
+        assertThat(storeOutputMessage(claimInputMessage(order), "a")).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(storeOutputMessage(claimInputMessage(again), "b")).isEqualTo(Outcome.DONE);
         assertThat(lag()).isZero();
     }
 
@@ -88,15 +88,15 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
         advanceTime(31);
         assertThat(receive(true).messages()).hasSize(1);
 
-        assertThat(store(claim(order), "a")).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(storeOutputMessage(claimInputMessage(order), "a")).isEqualTo(Outcome.NO_CAUSE);
         assertThat(acknowledge(order)).isEqualTo(Code.OK);
         assertThat(lag()).isZero();
     }
 
     @Test
     void inputMessageIsRedeliveredAfterAnOffsetReset() {
-        Claim.Held held = claim(receive(false).messages().get(0));
-        assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
+        Claim.ClaimedLeases held = claimInputMessage(receive(false).messages().get(0));
+        assertThat(storeOutputMessage(held, "a")).isEqualTo(Outcome.DONE);
         List<CommandProposer.Outcome<?>> responses = new ArrayList<>();
         consumeService.seek("g", 1, ResetMode.SEEK, Map.of(1, 0L), responses::add);
         loop.runUntilIdle();

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.ConsumingFixture.push;
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -15,13 +15,13 @@ class ClockSetForwardTest {
     @Test
     void messagesOfAClosedConsumerAreRedeliveredImmediately() {
         f.publish(0, 2);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.loop.setClockForward(Duration.ofHours(1));
 
         f.expireClient("c1");
         f.advanceTime(5_000);
 
-        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-0", "M0-1");
     }
 
     /**
@@ -30,13 +30,13 @@ class ClockSetForwardTest {
     @Test
     void advancingTheClockShortensLeases() {
         f.publish(0, 1);
-        f.call("c1", receive("g").setInvisibleDuration(seconds(3_600)));
-        ConsumingFixture.Sink waiting = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
+        f.call("c1", receiveRequest("g").setInvisibleDuration(seconds(3_600)));
+        ConsumingFixture.Sink waiting = f.call("c2", receiveRequest("g").setLongPollingTimeout(seconds(20)));
         Duration almost = Duration.ofSeconds(3_599);
 
         var unused = f.consumeService.advanceTime(almost, () -> f.loop.setClockForward(almost));
         f.advanceTime(900);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         f.advanceTime(200);
 
         assertThat(waiting.ids()).containsExactly("M0-0");
@@ -49,12 +49,12 @@ class ClockSetForwardTest {
     @Test
     void lostResponseIsRedeliveredOnTime() {
         f.publish(0, 2);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.loop.setClockForward(Duration.ofHours(1));
 
         f.disconnectClient("c1");
         f.advanceTime(31_000);
 
-        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-0", "M0-1");
     }
 }

@@ -5,8 +5,8 @@ import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.seconds;
-import static io.argosy.broker.leader.consume.ConsumingFixture.push;
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -58,7 +58,7 @@ class ConsumeServiceTest {
         f.publish(0, 2);
         f.publish(2, 1);
 
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         assertThat(received.ids()).containsExactlyInAnyOrder("M0-0", "M0-1", "M2-0");
         assertThat(received.attempt(0)).isEqualTo(1);
@@ -68,24 +68,24 @@ class ConsumeServiceTest {
     @Test
     void messageIsDeliveredOnce() {
         f.publish(0, 1);
-        f.call("c1", receive("g"));
+        f.call("c1", receiveRequest("g"));
 
-        Sink second = f.call("c2", receive("g"));
+        Sink second = f.call("c2", receiveRequest("g"));
 
-        assertThat(second.answered()).isFalse();
+        assertThat(second.hasResponse()).isFalse();
         f.advanceTime(5_000);
         assertThat(second.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
 
     @Test
     void longPollContinuesAtTheNextLeader() {
-        Sink waiting = f.call(f.client("c1").withWaitTime(3_000_000_000L), receive("g"));
+        Sink waiting = f.call(f.client("c1").withWaitTime(3_000_000_000L), receiveRequest("g"));
 
         f.advanceTime(1_999);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         f.advanceTime(1);
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(f.call(f.client("c1").withWaitTime(6_000_000_000L), receive("g"))
+        assertThat(f.call(f.client("c1").withWaitTime(6_000_000_000L), receiveRequest("g"))
                         .receiveCode())
                 .isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
@@ -94,44 +94,46 @@ class ConsumeServiceTest {
     void consumerGroupsReceiveIndependently() {
         f.publish(0, 1);
 
-        assertThat(f.call("c1", receive("g1")).ids()).containsExactly("M0-0");
-        assertThat(f.call("c1", receive("g2")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c1", receiveRequest("g1")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c1", receiveRequest("g2")).ids()).containsExactly("M0-0");
     }
 
     @Test
     void rocketMqClientsGetAtMost32MessagesPerReceive() {
         f.publish(0, 100);
 
-        assertThat(f.call("c1", receive("g").setBatchSize(1000)).messages()).hasSize(32);
+        assertThat(f.call("c1", receiveRequest("g").setBatchSize(1000)).messages())
+                .hasSize(32);
     }
 
     @Test
     void pushConsumerGetsALargeResponseOnlyIfItCannotFillTheCache() {
         f.publish(0, 300);
 
-        assertThat(f.call("c1", push("g").setBatchSize(129)).messages()).hasSize(128);
-        assertThat(f.call("c1", push("g").setBatchSize(128)).messages()).hasSize(32);
-        assertThat(f.call("c2", receive("g").setBatchSize(129)).messages()).hasSize(32);
+        assertThat(f.call("c1", pushRequest("g").setBatchSize(129)).messages()).hasSize(128);
+        assertThat(f.call("c1", pushRequest("g").setBatchSize(128)).messages()).hasSize(32);
+        assertThat(f.call("c2", receiveRequest("g").setBatchSize(129)).messages())
+                .hasSize(32);
     }
 
     @Test
     void acknowledgedMessageIsNeverRedelivered() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
 
         f.loop.advance(Duration.ofMinutes(1));
-        Sink again = f.call("c1", receive("g"));
+        Sink again = f.call("c1", receiveRequest("g"));
         f.advanceTime(5_000);
         assertThat(again.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(f.progress(0).base()).isEqualTo(1);
+        assertThat(f.progress(0).baseOffset()).isEqualTo(1);
     }
 
     @Test
     void duplicateAckSucceeds() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.ackCode("g", received.handle(0));
 
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
@@ -140,7 +142,7 @@ class ConsumeServiceTest {
     @Test
     void entriesOfOneAckRequestAreValidatedIndividually() {
         f.publish(0, 2);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         Sink acked = f.ack("g", received.handle(0), "nonsense");
         f.loop.runUntilIdle();
@@ -154,7 +156,7 @@ class ConsumeServiceTest {
     @Test
     void handleOfAnotherGroupIsInvalid() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         assertThat(f.ackCode("other", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
@@ -162,11 +164,11 @@ class ConsumeServiceTest {
     @Test
     void unacknowledgedMessageIsRedeliveredAfterItsInvisibleDuration() {
         f.publish(0, 1);
-        Sink first = f.call("c1", receive("g"));
-        Sink second = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
+        Sink first = f.call("c1", receiveRequest("g"));
+        Sink second = f.call("c2", receiveRequest("g").setLongPollingTimeout(seconds(20)));
 
         f.advanceTime(9_990);
-        assertThat(second.answered()).isFalse();
+        assertThat(second.hasResponse()).isFalse();
         f.advanceTime(10);
 
         assertThat(second.ids()).containsExactly("M0-0");
@@ -178,7 +180,7 @@ class ConsumeServiceTest {
     @Test
     void expiredReceiptHandleIsInvalidEvenBeforeRedelivery() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         f.advanceTime(10_000);
 
@@ -190,21 +192,22 @@ class ConsumeServiceTest {
     @Test
     void changingTheInvisibleDurationReplacesTheHandle() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         Sink changed = f.changeInvisibility("g", received.handle(0), 30);
 
-        assertThat(changed.changeCode()).isEqualTo(Code.OK);
+        assertThat(changed.changeInvisibilityCode()).isEqualTo(Code.OK);
         f.advanceTime(20_000);
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.ackCode("g", changed.changeResponse().getReceiptHandle())).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", changed.changeInvisibilityResponse().getReceiptHandle()))
+                .isEqualTo(Code.OK);
     }
 
     @Test
-    void durationOfZeroMakesTheMessageVisibleAtOnce() {
+    void zeroInvisibleDurationMakesTheMessageVisibleImmediately() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
-        Sink waiting = f.call("c2", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
+        Sink waiting = f.call("c2", receiveRequest("g"));
 
         f.changeInvisibility("g", received.handle(0), 0);
 
@@ -215,20 +218,20 @@ class ConsumeServiceTest {
     void failedInvisibleDurationChangeReturnsTheOldHandle() {
         Sink changed = f.changeInvisibility("g", "nonsense", 30);
 
-        assertThat(changed.changeCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo("nonsense");
+        assertThat(changed.changeInvisibilityCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(changed.changeInvisibilityResponse().getReceiptHandle()).isEqualTo("nonsense");
     }
 
     @Test
     void pushConsumerKeepsItsHandleThroughARepeatedNack() {
         f.publish(0, 1);
-        Sink received = f.call("c1", push("g"));
+        Sink received = f.call("c1", pushRequest("g"));
 
         f.changeInvisibility("g", received.handle(0), 10);
         Sink repeated = f.changeInvisibility("g", received.handle(0), 10);
 
-        assertThat(repeated.changeCode()).isEqualTo(Code.OK);
-        Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(15)));
+        assertThat(repeated.changeInvisibilityCode()).isEqualTo(Code.OK);
+        Sink waiting = f.call("c2", pushRequest("g").setLongPollingTimeout(seconds(15)));
         f.advanceTime(10_000);
         assertThat(waiting.attempt(0)).isEqualTo(2);
     }
@@ -241,13 +244,13 @@ class ConsumeServiceTest {
             f.publish(0, 1);
         };
 
-        assertThat(f.call("c1", push("g")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
+        assertThat(f.call("c1", pushRequest("g")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
     }
 
     @Test
     void pushConsumerKeepsItsLeaseWhileItIsAlive() {
         f.publish(0, 1);
-        Sink received = f.call("c1", push("g"));
+        Sink received = f.call("c1", pushRequest("g"));
 
         f.loop.advance(Duration.ofHours(2));
 
@@ -257,12 +260,12 @@ class ConsumeServiceTest {
     @Test
     void messagesOfADisconnectedClientAreRedeliveredAfterASecond() {
         f.publish(0, 3);
-        f.call("c1", push("g"));
-        Sink waiting = f.call("c2", push("g"));
+        f.call("c1", pushRequest("g"));
+        Sink waiting = f.call("c2", pushRequest("g"));
 
         f.expireClient("c1");
         f.advanceTime(999);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         f.advanceTime(1);
 
         assertThat(waiting.messages()).hasSize(3);
@@ -272,12 +275,12 @@ class ConsumeServiceTest {
     @Test
     void clientThatDiedUnderThePreviousLeaderIsDetected() {
         f.publish(0, 1);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.advanceTime(100);
         f.restart();
         f.makeClientUnresponsive("c1");
 
-        Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(10)));
+        Sink waiting = f.call("c2", pushRequest("g").setLongPollingTimeout(seconds(10)));
         f.advanceTime(7_000);
 
         assertThat(waiting.attempt(0)).isEqualTo(2);
@@ -288,11 +291,12 @@ class ConsumeServiceTest {
     @Test
     void retriedReceiveReturnsTheSameMessagesWithoutCountingAnAttempt() {
         f.publish(0, 5);
-        ReceiveMessageRequest.Builder request = push("g").setAttemptId("a1").setBatchSize(2);
+        ReceiveMessageRequest.Builder request =
+                pushRequest("g").setAttemptId("a1").setBatchSize(2);
         Sink lost = f.call("c1", request);
 
         Sink again = f.call("c1", request);
-        Sink other = f.call("c1", push("g").setAttemptId("a2").setBatchSize(2));
+        Sink other = f.call("c1", pushRequest("g").setAttemptId("a2").setBatchSize(2));
 
         assertThat(again.ids()).isEqualTo(lost.ids());
         assertThat(again.attempt(0)).isEqualTo(1);
@@ -303,14 +307,14 @@ class ConsumeServiceTest {
 
     /** The smaller request may be a delayed duplicate, which arrives while the consumer works on all four messages. */
     @Test
-    void messagesThatARetriedReceiveHasNoSpaceForAreRedeliveredAfterThirtySeconds() {
+    void messagesOmittedFromARetriedReceiveAreRedeliveredAfterThirtySeconds() {
         f.publish(0, 4);
-        f.call("c1", push("g").setAttemptId("a1").setBatchSize(4));
+        f.call("c1", pushRequest("g").setAttemptId("a1").setBatchSize(4));
 
-        Sink again = f.call("c1", push("g").setAttemptId("a1").setBatchSize(1));
+        Sink again = f.call("c1", pushRequest("g").setAttemptId("a1").setBatchSize(1));
         f.advanceTime(29_000);
-        Sink other = f.call("c2", push("g").setBatchSize(10));
-        assertThat(other.answered()).isFalse();
+        Sink other = f.call("c2", pushRequest("g").setBatchSize(10));
+        assertThat(other.hasResponse()).isFalse();
         f.advanceTime(2_000);
 
         assertThat(again.ids()).containsExactly("M0-0");
@@ -321,7 +325,7 @@ class ConsumeServiceTest {
     @Test
     void attemptIdsSurviveAFailover() {
         f.publish(0, 1);
-        ReceiveMessageRequest.Builder request = push("g").setAttemptId("a1");
+        ReceiveMessageRequest.Builder request = pushRequest("g").setAttemptId("a1");
         f.call("c1", request);
         f.advanceTime(100);
         f.restart();
@@ -336,8 +340,8 @@ class ConsumeServiceTest {
 
     @Test
     void publishCompletesAPendingLongPoll() {
-        Sink waiting = f.call("c1", receive("g"));
-        assertThat(waiting.answered()).isFalse();
+        Sink waiting = f.call("c1", receiveRequest("g"));
+        assertThat(waiting.hasResponse()).isFalse();
 
         f.publish(1, 1);
 
@@ -346,13 +350,13 @@ class ConsumeServiceTest {
 
     @Test
     void singleMessageWakesOnlyOneOfManyWaitingReceives() {
-        Sink first = f.call("c1", receive("g"));
-        Sink second = f.call("c2", receive("g"));
+        Sink first = f.call("c1", receiveRequest("g"));
+        Sink second = f.call("c2", receiveRequest("g"));
 
         f.publish(0, 1);
 
         assertThat(first.ids()).containsExactly("M0-0");
-        assertThat(second.answered()).isFalse();
+        assertThat(second.hasResponse()).isFalse();
     }
 
     @Test
@@ -360,9 +364,12 @@ class ConsumeServiceTest {
         Sink sink = new Sink();
         CallContext context = anonymousContext("c1", "GO", "5.1", "", "grpc-go", f.loop.nanoTime() + 3_000_000_000L);
         GrpcCalls.receiveMessage(f.consumeService)
-                .handle(context, receive("g").clearLongPollingTimeout().build().toByteString(), sink);
+                .handle(
+                        context,
+                        receiveRequest("g").clearLongPollingTimeout().build().toByteString(),
+                        sink);
         f.advanceTime(2_499);
-        assertThat(sink.answered()).isFalse();
+        assertThat(sink.hasResponse()).isFalse();
 
         f.advanceTime(1);
 
@@ -372,40 +379,40 @@ class ConsumeServiceTest {
     @Test
     void parkedReceivesAreBounded() {
         f = new ConsumingFixture(new ConsumeConfig(1000, 1000, 2, 3, false));
-        f.call("c1", receive("g"));
-        f.call("c2", receive("g"));
+        f.call("c1", receiveRequest("g"));
+        f.call("c2", receiveRequest("g"));
 
-        assertThat(f.call("c3", receive("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(f.call("c3", receive("h")).answered()).isFalse();
-        assertThat(f.call("c4", receive("h")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(f.call("c3", receiveRequest("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(f.call("c3", receiveRequest("h")).hasResponse()).isFalse();
+        assertThat(f.call("c4", receiveRequest("h")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
     void cancelledReceiveFreesItsSlot() {
         f = new ConsumingFixture(new ConsumeConfig(1000, 1000, 1, 1, false));
-        Sink cancelled = f.call("c1", receive("g"));
+        Sink cancelled = f.call("c1", receiveRequest("g"));
 
         cancelled.cancel();
         f.loop.runUntilIdle();
-        Sink next = f.call("c2", receive("g"));
+        Sink next = f.call("c2", receiveRequest("g"));
         f.publish(0, 1);
 
         assertThat(next.ids()).containsExactly("M0-0");
-        assertThat(cancelled.answered()).isFalse();
+        assertThat(cancelled.hasResponse()).isFalse();
     }
 
     @Test
     void messagesOfACancelledReceiveAreReleasedWithoutAnAttempt() {
         f.publish(0, 2);
         f.raft.holdReads(true);
-        Sink cancelled = f.call("c1", receive("g"));
+        Sink cancelled = f.call("c1", receiveRequest("g"));
         cancelled.cancel();
         f.raft.holdReads(false);
         f.loop.runUntilIdle();
 
-        Sink next = f.call("c2", receive("g"));
+        Sink next = f.call("c2", receiveRequest("g"));
 
-        assertThat(cancelled.answered()).isFalse();
+        assertThat(cancelled.hasResponse()).isFalse();
         assertThat(next.ids()).containsExactly("M0-0", "M0-1");
         assertThat(next.attempt(0)).isEqualTo(1);
     }
@@ -420,12 +427,12 @@ class ConsumeServiceTest {
                     cancelled.cancel();
                     return Instant.EPOCH;
                 });
-        handlers.receive(f.client("c1"), receive("g").build(), cancelled);
+        handlers.receive(f.client("c1"), receiveRequest("g").build(), cancelled);
         f.loop.runUntilIdle();
 
-        Sink next = f.call("c2", receive("g"));
+        Sink next = f.call("c2", receiveRequest("g"));
 
-        assertThat(next.answered()).isTrue();
+        assertThat(next.hasResponse()).isTrue();
         assertThat(next.ids()).containsExactly("M0-0", "M0-1");
         assertThat(next.attempt(0)).isEqualTo(1);
         assertThat(cancelled.responses).isEmpty();
@@ -436,14 +443,14 @@ class ConsumeServiceTest {
     void messagesResentToARetriedRequestAreNotReleased() {
         f.publish(0, 1);
         f.raft.holdReads(true);
-        Sink first = f.call("c1", push("g").setAttemptId("a"));
+        Sink first = f.call("c1", pushRequest("g").setAttemptId("a"));
         first.cancel();
-        Sink second = f.call("c1", push("g").setAttemptId("a"));
+        Sink second = f.call("c1", pushRequest("g").setAttemptId("a"));
         f.raft.holdReads(false);
         f.loop.runUntilIdle();
 
         assertThat(second.ids()).containsExactly("M0-0");
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
         assertThat(f.ackCode("g", second.handle(0))).isEqualTo(Code.OK);
     }
 
@@ -454,7 +461,7 @@ class ConsumeServiceTest {
         f.publish(0, 1);
         f.raft.holdReads(true);
         Sink pulled = f.pull(3, 0);
-        assertThat(pulled.answered()).isFalse();
+        assertThat(pulled.hasResponse()).isFalse();
 
         f.raft.failReads();
         f.loop.runUntilIdle();
@@ -466,8 +473,8 @@ class ConsumeServiceTest {
     void messagesAreDeliveredOnlyAfterLeadershipIsConfirmed() {
         f.publish(0, 1);
         f.raft.holdReads(true);
-        Sink received = f.call("c1", receive("g"));
-        assertThat(received.answered()).isFalse();
+        Sink received = f.call("c1", receiveRequest("g"));
+        assertThat(received.hasResponse()).isFalse();
 
         f.raft.holdReads(false);
         f.loop.runUntilIdle();
@@ -479,7 +486,7 @@ class ConsumeServiceTest {
     void deposedLeaderDeliversNothing() {
         f.publish(0, 1);
         f.raft.holdReads(true);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         f.raft.failReads();
         f.loop.runUntilIdle();
@@ -490,11 +497,11 @@ class ConsumeServiceTest {
     @Test
     void concurrentReceivesShareOneQuorumRound() {
         f.publish(0, 100);
-        f.call("c0", receive("g").setBatchSize(1));
+        f.call("c0", receiveRequest("g").setBatchSize(1));
         int before = f.raft.readCount();
 
         for (int i = 0; i < 10; i++) {
-            ByteString request = receive("g").setBatchSize(1).build().toByteString();
+            ByteString request = receiveRequest("g").setBatchSize(1).build().toByteString();
             GrpcCalls.receiveMessage(f.consumeService).handle(f.client("c" + i), request, new Sink());
         }
         f.loop.runUntilIdle();
@@ -504,7 +511,7 @@ class ConsumeServiceTest {
 
     @Test
     void waitingCallsAreRedirectedWhenTheTermEnds() {
-        Sink receive = f.call("c1", receive("g"));
+        Sink receive = f.call("c1", receiveRequest("g"));
         Sink pull = f.pull(0, 0);
 
         f.raft.becomeLeader(2, false);
@@ -512,7 +519,7 @@ class ConsumeServiceTest {
 
         assertThat(receive.notLeader).isTrue();
         assertThat(pull.notLeader).isTrue();
-        assertThat(f.call("c1", receive("g")).notLeader).isTrue();
+        assertThat(f.call("c1", receiveRequest("g")).notLeader).isTrue();
     }
 
     @Test
@@ -522,8 +529,8 @@ class ConsumeServiceTest {
         f.publish(0, 1);
         f.raft.holdReads(true);
         f.raft.becomeLeader(2, true);
-        Sink received = f.call("c1", receive("g"));
-        assertThat(received.answered()).isFalse();
+        Sink received = f.call("c1", receiveRequest("g"));
+        assertThat(received.hasResponse()).isFalse();
 
         f.raft.holdReads(false);
         f.loop.runUntilIdle();
@@ -534,43 +541,44 @@ class ConsumeServiceTest {
     @Test
     void receiptHandlesStayValidAfterALeaderChange() {
         f.publish(0, 2);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.advanceTime(100);
 
         f.changeLeader();
 
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
-        Sink waiting = f.call("c2", receive("g"));
+        Sink waiting = f.call("c2", receiveRequest("g"));
         f.advanceTime(5_000);
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(f.ackCode("g", received.handle(1))).isEqualTo(Code.OK);
-        assertThat(f.progress(0).base()).isEqualTo(2);
+        assertThat(f.progress(0).baseOffset()).isEqualTo(2);
     }
 
     @Test
     void messagesAfterAnAckAtANewLeaderAreReceived() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.advanceTime(100);
         f.restart();
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
 
         f.publish(0, 1);
 
-        assertThat(f.call("c1", receive("g")).ids()).containsExactly("M0-1");
+        assertThat(f.call("c1", receiveRequest("g")).ids()).containsExactly("M0-1");
     }
 
     @Test
     void handleIsValidEvenIfItsDeliveryWasNeverLogged() {
         f.publish(0, 40);
-        Sink first = f.call("c1", receive("g"));
+        Sink first = f.call("c1", receiveRequest("g"));
 
         f.changeLeader();
 
         assertThat(f.raft.entries).isEmpty();
         assertThat(f.ackCode("g", first.handle(3))).isEqualTo(Code.OK);
-        assertThat(f.changeInvisibility("g", first.handle(4), 20).changeCode()).isEqualTo(Code.OK);
-        Sink second = f.call("c2", receive("g"));
+        assertThat(f.changeInvisibility("g", first.handle(4), 20).changeInvisibilityCode())
+                .isEqualTo(Code.OK);
+        Sink second = f.call("c2", receiveRequest("g"));
         assertThat(second.ids()).doesNotContain("M0-3", "M0-4").contains("M0-2", "M0-5");
         assertThat(f.ackCode("g", first.handle(5))).as("redelivered").isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
@@ -578,13 +586,13 @@ class ConsumeServiceTest {
     @Test
     void progressSurvivesARestart() {
         f.publish(0, 10);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.ack("g", received.handle(0), received.handle(1), received.handle(5));
         f.loop.runUntilIdle();
 
         f.restart();
         f.advanceTime(10_000);
-        Sink again = f.call("c1", receive("g"));
+        Sink again = f.call("c1", receiveRequest("g"));
 
         assertThat(again.ids()).containsExactly("M0-2", "M0-3", "M0-4", "M0-6", "M0-7", "M0-8", "M0-9");
         assertThat(again.attempt(0))
@@ -598,7 +606,7 @@ class ConsumeServiceTest {
         f.publish(1, 50);
         List<String> handles = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
-            Sink received = f.call("c" + i, i % 2 == 0 ? push("g") : receive("g"));
+            Sink received = f.call("c" + i, i % 2 == 0 ? pushRequest("g") : receiveRequest("g"));
             handles.addAll(received.handles());
         }
         for (int i = 0; i < handles.size(); i += 3) {
@@ -607,7 +615,7 @@ class ConsumeServiceTest {
         f.changeInvisibility("g", handles.get(1), 40);
         f.expireClient("c0");
         f.advanceTime(12_000);
-        f.call("c9", receive("g"));
+        f.call("c9", receiveRequest("g"));
         f.advanceTime(100);
 
         SubscriptionDispatcher live = f.dispatcher("g");
@@ -625,7 +633,7 @@ class ConsumeServiceTest {
         f.publish(0, 1024);
         List<String> handles = new ArrayList<>();
         for (int i = 0; i < 32; i++) {
-            handles.addAll(f.call("c1", receive("g")).handles());
+            handles.addAll(f.call("c1", receiveRequest("g")).handles());
         }
         f.advanceTime(100);
         int before = f.raft.entries.size();
@@ -633,20 +641,20 @@ class ConsumeServiceTest {
 
         List<Sink> sinks = handles.stream().map(handle -> f.ack("g", handle)).toList();
         f.loop.runUntilIdle();
-        assertThat(sinks).noneMatch(Sink::answered);
+        assertThat(sinks).noneMatch(Sink::hasResponse);
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
         f.loop.runUntilIdle();
 
         assertThat(sinks).allMatch(sink -> sink.ackResponse().getStatus().getCode() == Code.OK);
         assertThat(f.raft.entries.size() - before).isLessThanOrEqualTo(2);
-        assertThat(f.progress(0).base()).isEqualTo(1024);
+        assertThat(f.progress(0).baseOffset()).isEqualTo(1024);
     }
 
     @Test
     void deliveriesAreLoggedWithin50Milliseconds() {
         f.publish(0, 3);
-        f.call("c1", receive("g").setBatchSize(1));
-        f.call("c1", receive("g").setBatchSize(1));
+        f.call("c1", receiveRequest("g").setBatchSize(1));
+        f.call("c1", receiveRequest("g").setBatchSize(1));
 
         f.advanceTime(50);
 
@@ -658,40 +666,40 @@ class ConsumeServiceTest {
     @Test
     void redeliveryAlwaysInvalidatesThePreviousHandle() {
         f.publish(0, 2);
-        f.call("c1", receive("g"));
+        f.call("c1", receiveRequest("g"));
         f.advanceTime(10_000);
         f.raft.mode(SingleReplicaLog.Mode.HOLD);
-        Sink unknown = f.call("c2", receive("g"));
+        Sink unknown = f.call("c2", receiveRequest("g"));
         assertThat(unknown.attempt(0)).isEqualTo(2);
         f.restart();
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
 
-        assertThat(f.call("c3", receive("g")).attempt(0)).isEqualTo(1);
+        assertThat(f.call("c3", receiveRequest("g")).attempt(0)).isEqualTo(1);
 
         assertThat(f.ackCode("g", unknown.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     /** The client would give up the message, and the next leader knows nothing of what this one did. */
     @Test
-    void handleWhoseUseIsNotReplicatedIsNotRejected() {
+    void receiptHandleIsNotRejectedAsUsedUntilItsUseIsReplicated() {
         f.publish(0, 1);
-        String handle = f.call("c1", push("g")).handle(0);
+        String handle = f.call("c1", pushRequest("g")).handle(0);
         f.raft.mode(SingleReplicaLog.Mode.BUSY);
         for (int i = 0; i < 2; i++) {
             Sink rejected = f.changeInvisibility("g", handle, 1);
             f.advanceTime(3_000);
-            assertThat(rejected.changeCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+            assertThat(rejected.changeInvisibilityCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         }
     }
 
     @Test
     void ackWaitsAndRetriesWhileTheLogIsBusy() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.raft.mode(SingleReplicaLog.Mode.BUSY);
         Sink acked = f.ack("g", received.handle(0));
         f.advanceTime(1_000);
-        assertThat(acked.answered()).isFalse();
+        assertThat(acked.hasResponse()).isFalse();
 
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
         f.advanceTime(20);
@@ -702,7 +710,7 @@ class ConsumeServiceTest {
     @Test
     void retriesOnABusyLogTimeOut() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.raft.mode(SingleReplicaLog.Mode.BUSY);
 
         Sink acked = f.ack("g", received.handle(0));
@@ -714,7 +722,7 @@ class ConsumeServiceTest {
     @Test
     void ackWithUnknownOutcomeIsForwardedToTheNewLeader() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.raft.mode(SingleReplicaLog.Mode.HOLD);
         Sink acked = f.ack("g", received.handle(0));
         f.loop.runUntilIdle();
@@ -728,24 +736,24 @@ class ConsumeServiceTest {
     @Test
     void leaseChangeWithUnknownOutcomeIsNotRetried() {
         f.publish(0, 1);
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
         f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
 
         Sink changed = f.changeInvisibility("g", received.handle(0), 20);
 
-        assertThat(changed.changeCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
-        assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo(received.handle(0));
+        assertThat(changed.changeInvisibilityCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+        assertThat(changed.changeInvisibilityResponse().getReceiptHandle()).isEqualTo(received.handle(0));
     }
 
     @Test
     void lostEntryDiscardsTheLeadersSpeculativeState() {
         f.publish(0, 2);
-        f.call("c1", receive("g").setBatchSize(1));
+        f.call("c1", receiveRequest("g").setBatchSize(1));
         f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
         f.advanceTime(50);
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
 
-        Sink received = f.call("c2", receive("g"));
+        Sink received = f.call("c2", receiveRequest("g"));
         f.advanceTime(50);
 
         assertThat(received.ids()).as("the first delivery is not in the log").containsExactly("M0-0", "M0-1");
@@ -758,14 +766,14 @@ class ConsumeServiceTest {
     void unackedOffsetStallsTheQueueOnceAckMemoryIsExhausted() {
         f = new ConsumingFixture(new ConsumeConfig(20, 1000, 10, 10, false), new LeaderMemoryBudget(0));
         f.publish(0, 100);
-        Sink received = f.call("c1", push("g").setBatchSize(20));
+        Sink received = f.call("c1", pushRequest("g").setBatchSize(20));
         for (int i = 1; i < 20; i++) {
             f.ackCode("g", received.handle(i));
         }
 
-        Sink stopped = f.call("c1", push("g"));
-        assertThat(stopped.answered()).isFalse();
-        Sink told = f.call("c1", push("g").setLongPollingTimeout(seconds(0)));
+        Sink stopped = f.call("c1", pushRequest("g"));
+        assertThat(stopped.hasResponse()).isFalse();
+        Sink told = f.call("c1", pushRequest("g").setLongPollingTimeout(seconds(0)));
         assertThat(told.receiveText()).contains("are still unacknowledged");
         f.ackCode("g", received.handle(0));
 
@@ -777,13 +785,13 @@ class ConsumeServiceTest {
         f = new ConsumingFixture(new ConsumeConfig(1000, 10, 10, 10, false));
         f.publish(0, 100);
         f.publish(1, 100);
-        Sink received = f.call("c1", push("g"));
+        Sink received = f.call("c1", pushRequest("g"));
         assertThat(received.messages()).hasSize(10);
-        Sink told = f.call("c1", push("g").setLongPollingTimeout(seconds(0)));
+        Sink told = f.call("c1", pushRequest("g").setLongPollingTimeout(seconds(0)));
         assertThat(told.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(told.receiveText()).contains("the group has reached its limit of 10 in-flight messages");
-        Sink stopped = f.call("c1", push("g"));
-        assertThat(stopped.answered()).isFalse();
+        Sink stopped = f.call("c1", pushRequest("g"));
+        assertThat(stopped.hasResponse()).isFalse();
 
         f.ackCode("g", received.handle(0));
 
@@ -797,20 +805,20 @@ class ConsumeServiceTest {
         f = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 10, false), memory);
         f.publish(0, 1000);
         List<String> greedy = new ArrayList<>();
-        Sink last = f.call("c1", push("greedy").setBatchSize(10));
-        while (last.answered()) {
+        Sink last = f.call("c1", pushRequest("greedy").setBatchSize(10));
+        while (last.hasResponse()) {
             greedy.addAll(last.handles());
-            last = f.call("c1", push("greedy").setBatchSize(10));
+            last = f.call("c1", pushRequest("greedy").setBatchSize(10));
         }
         assertThat(greedy).hasSize(100);
         f.advanceTime(5_000);
         assertThat(last.receiveText()).contains("the group has 100 in-flight messages", "of all groups is exhausted");
 
         Set<String> others = new HashSet<>();
-        Sink waiting = f.call("c2", push("modest").setBatchSize(32));
-        while (waiting.answered()) {
+        Sink waiting = f.call("c2", pushRequest("modest").setBatchSize(32));
+        while (waiting.hasResponse()) {
             others.addAll(waiting.handles());
-            waiting = f.call("c2", push("modest").setBatchSize(32));
+            waiting = f.call("c2", pushRequest("modest").setBatchSize(32));
         }
         assertThat(others).hasSize(SubscriptionDispatcher.IN_FLIGHT_MIN);
 
@@ -819,26 +827,26 @@ class ConsumeServiceTest {
         assertThat(waiting.messages()).hasSize(32);
         others.forEach(handle -> f.ackCode("modest", handle));
         waiting.handles().forEach(handle -> f.ackCode("modest", handle));
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
                 .isZero();
     }
 
     @Test
     void leaseMemoryIsFreedByTopicDeletionOrSeek() {
         f.publish(0, 100);
-        f.call("c1", push("g"));
-        f.call("c1", push("h"));
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+        f.call("c1", pushRequest("g"));
+        f.call("c1", pushRequest("h"));
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
                 .isEqualTo(64 * LeaseTable.BYTES_PER_LEASE);
 
         f.consumeService.seek(
                 "h", ConsumingFixture.TOPIC_ID, ConsumeService.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
         f.loop.runUntilIdle();
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
                 .isEqualTo(32 * LeaseTable.BYTES_PER_LEASE);
         f.deleteTopic();
 
-        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
                 .isZero();
     }
 
@@ -848,7 +856,7 @@ class ConsumeServiceTest {
         f.publish(1, 100);
         Set<Integer> served = new HashSet<>();
         for (int i = 0; i < 2; i++) {
-            served.add(f.call("c1", push("g")).properties(0).getQueueId());
+            served.add(f.call("c1", pushRequest("g")).properties(0).getQueueId());
         }
 
         assertThat(served).containsExactlyInAnyOrder(0, 1);
@@ -864,7 +872,7 @@ class ConsumeServiceTest {
 
         List<List<String>> responses = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            responses.add(f.call("c1", receive("g")).ids());
+            responses.add(f.call("c1", receiveRequest("g")).ids());
         }
 
         assertThat(responses).contains(List.of("M0-2"));
@@ -875,35 +883,35 @@ class ConsumeServiceTest {
     @Test
     void trimmedMessagesAreSkipped() {
         f.publish(0, 10);
-        Sink first = f.call("c1", receive("g").setBatchSize(1));
+        Sink first = f.call("c1", receiveRequest("g").setBatchSize(1));
         f.trim(0, 6);
 
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         assertThat(first.ids()).containsExactly("M0-0");
         assertThat(received.ids()).containsExactly("M0-6", "M0-7", "M0-8", "M0-9");
         f.advanceTime(100);
-        assertThat(f.progress(0).base()).isEqualTo(6);
-        assertThat(f.groupTable.group("g").orElseThrow().queues().get(0).deletedUnread())
+        assertThat(f.progress(0).baseOffset()).isEqualTo(6);
+        assertThat(f.groupTable.group("g").orElseThrow().queues().get(0).deletedUnreadCount())
                 .as("including the message in flight")
                 .isEqualTo(6);
     }
 
     @Test
-    void damagedMessagesAreNotServedAndNotLost() {
+    void corruptMessagesAreNotServedAndNotLost() {
         f.publish(0, 1);
         f.readFailure = Optional.of(new RaftNode.CorruptEntryException("entry 1"));
-        assertThat(f.call("c1", receive("g")).receiveCode()).isEqualTo(Code.INTERNAL_ERROR);
+        assertThat(f.call("c1", receiveRequest("g")).receiveCode()).isEqualTo(Code.INTERNAL_ERROR);
 
         f.readFailure = Optional.empty();
-        Sink received = f.call("c1", receive("g"));
+        Sink received = f.call("c1", receiveRequest("g"));
 
         assertThat(received.attempt(0)).isEqualTo(1);
     }
 
     @Test
     void topicDeletionEndsPendingLongPolls() {
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
 
         f.deleteTopic();
 
@@ -913,7 +921,7 @@ class ConsumeServiceTest {
     @Test
     void inFlightMessagesOfADeletedTopicLeaveNoProgress() {
         f.publish(0, 1);
-        f.call("c1", receive("g"));
+        f.call("c1", receiveRequest("g"));
 
         f.deleteTopic();
         f.advanceTime(1000);
@@ -925,13 +933,13 @@ class ConsumeServiceTest {
     void receiveCostIsIndependentOfTheQueueCount() {
         f.queueCount = 50_000;
         for (int i = 0; i < 1000; i++) {
-            f.call("c" + i, receive("g"));
+            f.call("c" + i, receiveRequest("g"));
         }
         long looked = f.offsetLookups;
 
         f.publish(49_999, 1);
         for (int i = 0; i < 1000; i++) {
-            f.call("d" + i, receive("g").clearLongPollingTimeout().setLongPollingTimeout(seconds(0)));
+            f.call("d" + i, receiveRequest("g").clearLongPollingTimeout().setLongPollingTimeout(seconds(0)));
         }
 
         assertThat(f.offsetLookups - looked).isLessThan(100);
@@ -941,19 +949,20 @@ class ConsumeServiceTest {
 
     @Test
     void invalidReceivesGetTheirErrorCode() {
-        assertThat(code(receive("a b"))).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
-        assertThat(code(receive(""))).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
-        assertThat(code(withTopic("to pic"))).isEqualTo(Code.ILLEGAL_TOPIC);
-        assertThat(code(withTopic("absent"))).isEqualTo(Code.TOPIC_NOT_FOUND);
-        assertThat(code(receive("g").setInvisibleDuration(seconds(9)))).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
-        assertThat(code(receive("g").setInvisibleDuration(seconds(12 * 3600 + 1))))
+        assertThat(receiveCode(receiveRequest("a b"))).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
+        assertThat(receiveCode(receiveRequest(""))).isEqualTo(Code.ILLEGAL_CONSUMER_GROUP);
+        assertThat(receiveCode(receiveRequestForTopic("to pic"))).isEqualTo(Code.ILLEGAL_TOPIC);
+        assertThat(receiveCode(receiveRequestForTopic("absent"))).isEqualTo(Code.TOPIC_NOT_FOUND);
+        assertThat(receiveCode(receiveRequest("g").setInvisibleDuration(seconds(9))))
                 .isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
-        assertThat(code(receive("g").clearInvisibleDuration())).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
-        assertThat(code(receive("g").setFilterExpression(filter(FilterType.SQL, "a > 'x'"))))
+        assertThat(receiveCode(receiveRequest("g").setInvisibleDuration(seconds(12 * 3600 + 1))))
+                .isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
+        assertThat(receiveCode(receiveRequest("g").clearInvisibleDuration())).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
+        assertThat(receiveCode(receiveRequest("g").setFilterExpression(filter(FilterType.SQL, "a > 'x'"))))
                 .isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
-        assertThat(code(receive("g").setFilterExpression(filter(FilterType.TAG, "a | b"))))
+        assertThat(receiveCode(receiveRequest("g").setFilterExpression(filter(FilterType.TAG, "a | b"))))
                 .isEqualTo(Code.ILLEGAL_FILTER_EXPRESSION);
-        assertThat(f.call("", receive("g")).receiveCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
+        assertThat(f.call("", receiveRequest("g")).receiveCode()).isEqualTo(Code.CLIENT_ID_REQUIRED);
         f.advanceTime(100);
         assertThat(f.raft.entries).isEmpty();
     }
@@ -961,7 +970,8 @@ class ConsumeServiceTest {
     /** Applications match this text. */
     @Test
     void tooShortDurationIsRejectedWithRocketMqsErrorText() {
-        assertThat(f.call("c1", receive("g").setInvisibleDuration(seconds(9))).receiveText())
+        assertThat(f.call("c1", receiveRequest("g").setInvisibleDuration(seconds(9)))
+                        .receiveText())
                 .contains("the invisibleTime is too small");
     }
 
@@ -979,14 +989,15 @@ class ConsumeServiceTest {
     void invalidLeaseChangesReturnAnErrorAndTheOldHandle() {
         Sink changed = f.changeInvisibility("g", "h", 12 * 3600 + 1);
 
-        assertThat(changed.changeCode()).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
-        assertThat(changed.changeResponse().getStatus().getMessage()).contains("the invisibleTime is too large");
-        assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo("h");
+        assertThat(changed.changeInvisibilityCode()).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
+        assertThat(changed.changeInvisibilityResponse().getStatus().getMessage())
+                .contains("the invisibleTime is too large");
+        assertThat(changed.changeInvisibilityResponse().getReceiptHandle()).isEqualTo("h");
     }
 
     @Test
     void firstReceiveCreatesTheConsumerGroup() {
-        f.call("c1", receive("g"));
+        f.call("c1", receiveRequest("g"));
         f.advanceTime(50);
 
         assertThat(f.groupTable.groups()).containsExactly("g");
@@ -1011,7 +1022,7 @@ class ConsumeServiceTest {
     void pullAtTheEndOffsetLongPolls() {
         f.publish(1, 3);
         Sink woken = f.pull(3, 1);
-        assertThat(woken.answered()).isFalse();
+        assertThat(woken.hasResponse()).isFalse();
 
         f.publish(1, 1);
         Sink empty = f.pull(4, 1);
@@ -1061,9 +1072,9 @@ class ConsumeServiceTest {
         f.publish(0, 10);
         f.trim(0, 2);
 
-        assertThat(query(QueryOffsetPolicy.BEGINNING)).isEqualTo(2);
-        assertThat(query(QueryOffsetPolicy.END)).isEqualTo(10);
-        assertThat(query(QueryOffsetPolicy.TIMESTAMP)).isEqualTo(4);
+        assertThat(queryOffset(QueryOffsetPolicy.BEGINNING)).isEqualTo(2);
+        assertThat(queryOffset(QueryOffsetPolicy.END)).isEqualTo(10);
+        assertThat(queryOffset(QueryOffsetPolicy.TIMESTAMP)).isEqualTo(4);
     }
 
     @Test
@@ -1079,7 +1090,7 @@ class ConsumeServiceTest {
         assertThat(response.getOffset()).isZero();
     }
 
-    private long query(QueryOffsetPolicy policy) {
+    private long queryOffset(QueryOffsetPolicy policy) {
         QueryOffsetRequest request = QueryOffsetRequest.newBuilder()
                 .setMessageQueue(ConsumingFixture.queue(0))
                 .setQueryOffsetPolicy(policy)
@@ -1090,12 +1101,12 @@ class ConsumeServiceTest {
         return parse(QueryOffsetResponse.parser(), sink.responses.get(0)).getOffset();
     }
 
-    private Code code(ReceiveMessageRequest.Builder request) {
+    private Code receiveCode(ReceiveMessageRequest.Builder request) {
         return f.call("c1", request).receiveCode();
     }
 
-    private static ReceiveMessageRequest.Builder withTopic(String topic) {
-        ReceiveMessageRequest.Builder request = receive("g");
+    private static ReceiveMessageRequest.Builder receiveRequestForTopic(String topic) {
+        ReceiveMessageRequest.Builder request = receiveRequest("g");
         request.getMessageQueueBuilder().getTopicBuilder().setName(topic);
         return request;
     }
@@ -1108,21 +1119,21 @@ class ConsumeServiceTest {
     void reelectedLeaderSendsNoDeliveryOfItsEarlierTerm() {
         f.publish(0, 1);
         f.raft.holdReads(true);
-        Sink before = f.call("c", receive("g"));
+        Sink before = f.call("c", receiveRequest("g"));
 
         f.changeLeader();
         f.raft.holdReads(false);
         f.loop.runUntilIdle();
 
         assertThat(before.notLeader).isTrue();
-        assertThat(f.call("c", receive("g")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c", receiveRequest("g")).ids()).containsExactly("M0-0");
     }
 
     /** It does not know the next leader's handles, and clients abandon a message whose handle is rejected. */
     @Test
     void deposedLeaderDoesNotReportHandlesAsInvalid() {
         f.publish(0, 1);
-        String used = f.call("c", receive("g")).handle(0);
+        String used = f.call("c", receiveRequest("g")).handle(0);
         f.changeInvisibility("g", used, 60);
         f.advanceTime(100);
         f.raft.holdReads(true);

@@ -39,32 +39,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A group in which everything fails waits, and makes no dead letters. */
 class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
-    private final List<PollingConsumer> programs = new ArrayList<>();
+    private final List<PollingConsumer> consumers = new ArrayList<>();
     private final List<Message> received = new ArrayList<>();
     private final Set<Integer> processedNumbers = new HashSet<>();
 
     /** Which messages the application can do, by their numbers. */
-    private IntPredicate succeeds = number -> false;
+    private IntPredicate processingSucceeds = number -> false;
 
     /** A consumer that asks again at once. A push consumer refuses what fails, a simple one lets its time run out. */
     private final class PollingConsumer {
         final String id;
-        final boolean push;
+        final boolean isPushConsumer;
         int pollSeconds = 20;
-        int batch = 32;
+        int batchSize = 32;
         String tags = "*";
         boolean broken;
         Optional<Sink> pendingReceive = Optional.empty();
 
-        PollingConsumer(String id, boolean push) {
+        PollingConsumer(String id, boolean isPushConsumer) {
             this.id = id;
-            this.push = push;
-            programs.add(this);
+            this.isPushConsumer = isPushConsumer;
+            consumers.add(this);
         }
 
         private Sink poll() {
-            ReceiveMessageRequest.Builder request = push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g");
-            request.setBatchSize(batch).getLongPollingTimeoutBuilder().setSeconds(pollSeconds);
+            ReceiveMessageRequest.Builder request =
+                    isPushConsumer ? ConsumingFixture.pushRequest("g") : ConsumingFixture.receiveRequest("g");
+            request.setBatchSize(batchSize).getLongPollingTimeoutBuilder().setSeconds(pollSeconds);
             request.getMessageQueueBuilder().getTopicBuilder().setName("orders");
             request.getFilterExpressionBuilder().setExpression(tags);
             Sink sink = new Sink();
@@ -78,45 +79,45 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         void process(int responses) {
             for (int i = 0; i < responses; i++) {
                 Sink sink = pendingReceive.orElseGet(this::poll);
-                pendingReceive = Optional.of(sink).filter(open -> !open.answered());
+                pendingReceive = Optional.of(sink).filter(open -> !open.hasResponse());
                 if (pendingReceive.isPresent()) {
                     return;
                 }
                 if (sink.completed && sink.receiveCode() == Code.OK) {
-                    sink.messages().forEach(this::workOn);
+                    sink.messages().forEach(this::processMessage);
                 }
             }
         }
 
-        private void workOn(Message message) {
+        private void processMessage(Message message) {
             received.add(message);
-            if (!broken && succeeds.test(number(message))) {
+            if (!broken && processingSucceeds.test(messageNumberOf(message))) {
                 assertThat(acknowledge(message)).isEqualTo(Code.OK);
-                processedNumbers.add(number(message));
-            } else if (push) {
+                processedNumbers.add(messageNumberOf(message));
+            } else if (isPushConsumer) {
                 assertThat(nack(message, 1, "grpc-node-js")).isEqualTo(Code.OK); // With the group's delays.
             }
         }
     }
 
-    private static int number(Message message) {
+    private static int messageNumberOf(Message message) {
         return Integer.parseInt(message.getUserPropertiesOrThrow("number"));
     }
 
-    private void run(int seconds, int responsesPerSecond) {
+    private void runConsumersFor(int seconds, int responsesPerSecond) {
         for (int i = 0; i < seconds; i++) {
             advanceTime(1);
-            programs.forEach(program -> program.process(responsesPerSecond));
+            consumers.forEach(program -> program.process(responsesPerSecond));
         }
     }
 
-    private void run(int seconds) {
-        run(seconds, 4);
+    private void runConsumersFor(int seconds) {
+        runConsumersFor(seconds, 4);
     }
 
     private void runUntil(BooleanSupplier reached, int secondsMax) {
         for (int i = 0; i < secondsMax && !reached.getAsBoolean(); i++) {
-            run(1);
+            runConsumersFor(1);
         }
         assertThat(reached.getAsBoolean()).as("within %d s", secondsMax).isTrue();
     }
@@ -125,7 +126,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         return consumeService.backoff("g", 1);
     }
 
-    private void setAllFailPolicy(AllFailPolicy what) {
+    private void setPolicyWhenAllMessagesFail(AllFailPolicy what) {
         leader.commit(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what))));
     }
 
@@ -137,18 +138,18 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         publish(messages);
         PollingConsumer program = new PollingConsumer("c", push);
         long began = loop.millis();
-        run(60);
+        runConsumersFor(60);
 
         for (int minute = 1; minute < hours * 60; minute++) {
             received.clear();
-            run(60);
+            runConsumersFor(60);
             assertThat(received).hasSize(6);
         }
         assertThat(deadLetters()).isEmpty();
         assertThat(backoff().orElseThrow().sinceMillis()).isBetween(began, began + 12_000);
-        assertThat(backoff().orElseThrow().rejected()).isEqualTo(push);
+        assertThat(backoff().orElseThrow().lastFailureWasNack()).isEqualTo(push);
 
-        succeeds = number -> true;
+        processingSucceeds = number -> true;
         runUntil(() -> !processedNumbers.isEmpty(), 10);
         assertThat(backoff()).isEmpty();
         program.process(Integer.MAX_VALUE);
@@ -161,8 +162,8 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @Test
     void slowConsumerProcessesValidMessagesAfterAHundredPoisonMessages() {
         publish(1_100);
-        succeeds = number -> number >= 100;
-        new PollingConsumer("c", true).batch = 1;
+        processingSucceeds = number -> number >= 100;
+        new PollingConsumer("c", true).batchSize = 1;
 
         runUntil(() -> processedNumbers.size() == 1_000, 3_600);
     }
@@ -202,26 +203,26 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         send(type, 0, bad);
         PollingConsumer program = new PollingConsumer("c", true);
         program.tags = tags;
-        program.batch = 1;
-        run(60, 2);
+        program.batchSize = 1;
+        runConsumersFor(60, 2);
         assertThat(backoff()).isPresent();
 
         send(type, bad, bad + 100);
         send(type, -1, "other", "other");
-        succeeds = number -> number >= bad || number < 0;
-        program.batch = 8;
+        processingSucceeds = number -> number >= bad || number < 0;
+        program.batchSize = 8;
 
         runUntil(() -> !processedNumbers.isEmpty(), 21);
         runUntil(() -> IntStream.range(bad, bad + 100).allMatch(processedNumbers::contains), 300);
-        assertThat(received).allMatch(message -> tags.equals("*") || number(message) >= 0);
+        assertThat(received).allMatch(message -> tags.equals("*") || messageNumberOf(message) >= 0);
     }
 
     @Test
     void goodMessagesAreDeliveredWhileBadOnesKeepArriving() {
         publish(1_000);
-        succeeds = number -> number >= 40 && number < 100;
-        new PollingConsumer("c", true).batch = 1;
-        run(40, 1);
+        processingSucceeds = number -> number >= 40 && number < 100;
+        new PollingConsumer("c", true).batchSize = 1;
+        runConsumersFor(40, 1);
         assertThat(backoff()).isPresent();
 
         runUntil(() -> !processedNumbers.isEmpty(), 900);
@@ -231,31 +232,36 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void probeDeliveryKeepsMessageGroupOrder() {
         send(TopicType.FIFO, 0, 5);
         new PollingConsumer("c", true);
-        run(60);
+        runConsumersFor(60);
         assertThat(backoff()).isPresent();
 
         send(TopicType.FIFO, 5, "paid", "new");
         send(TopicType.FIFO, 6, "paid", "new");
         send(TopicType.FIFO, 7, "paid", "of-0");
-        run(120);
+        runConsumersFor(120);
 
-        assertThat(received).map(ConsumerGroupBackoffTest::number).contains(5).doesNotContain(6, 7);
+        assertThat(received)
+                .map(ConsumerGroupBackoffTest::messageNumberOf)
+                .contains(5)
+                .doesNotContain(6, 7);
     }
 
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*"})
-    void groupAtItsInFlightLimitProbesLessAndLessOften(TopicType type, String tags) {
+    void groupAtItsInFlightLimitGetsProbeDeliveriesAtGrowingIntervals(TopicType type, String tags) {
         LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES);
         ofOthers.forceReserve(memory.maxBytes() / 2);
         send(type, 0, 300);
         new PollingConsumer("c", true).tags = tags;
-        run(2_400, 2);
+        runConsumersFor(2_400, 2);
         assertThat(backoff()).isPresent();
-        assertThat(received.stream().map(ConsumerGroupBackoffTest::number).distinct())
+        assertThat(received.stream()
+                        .map(ConsumerGroupBackoffTest::messageNumberOf)
+                        .distinct())
                 .hasSizeBetween(SubscriptionDispatcher.IN_FLIGHT_MIN + 1, SubscriptionDispatcher.IN_FLIGHT_MIN + 200);
 
         send(type, 300, 310);
-        succeeds = number -> number >= 300;
+        processingSucceeds = number -> number >= 300;
 
         runUntil(() -> !processedNumbers.isEmpty(), 70);
         ofOthers.release(memory.maxBytes() / 2);
@@ -267,18 +273,18 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         publish(0, 3);
         publish(1, 3);
         new PollingConsumer("c", push);
-        run(120);
+        runConsumersFor(120);
         received.clear();
 
-        run(600);
+        runConsumersFor(600);
 
         Set<List<Long>> different = new HashSet<>();
-        received.forEach(message ->
-                different.add(List.of((long) message.getSystemProperties().getQueueId(), (long) number(message), (long)
+        received.forEach(message -> different.add(
+                List.of((long) message.getSystemProperties().getQueueId(), (long) messageNumberOf(message), (long)
                         message.getSystemProperties().getDeliveryAttempt())));
         assertThat(received).hasSize(60);
         assertThat(different).hasSize(6);
-        succeeds = number -> number == 2;
+        processingSucceeds = number -> number == 2;
         runUntil(() -> !processedNumbers.isEmpty(), 60);
     }
 
@@ -286,10 +292,10 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void brokenConsumerDoesNotGetAllProbeDeliveries() {
         publish(6);
         new PollingConsumer("broken", true).broken = true;
-        run(100);
+        runConsumersFor(100);
         assertThat(backoff()).isPresent();
 
-        succeeds = number -> true;
+        processingSucceeds = number -> true;
         new PollingConsumer("mended", false).pollSeconds = 3; // It is always the last candidate.
 
         runUntil(() -> !processedNumbers.isEmpty(), 11);
@@ -309,12 +315,12 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void failingMessagesAreDeadLetteredWhileOtherMessagesSucceed() {
         publish(20);
         new PollingConsumer("c", false);
-        run(1);
+        runConsumersFor(1);
 
         for (int i = 0; i < 10; i++) {
-            run(19);
+            runConsumersFor(19);
             publish(0, 1);
-            succeeds = number ->
+            processingSucceeds = number ->
                     received.get(received.size() - 1).getSystemProperties().getQueueId() == 0;
         }
 
@@ -324,14 +330,14 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void groupWithItsOwnAttemptLimitBacksOffOnlyIfConfiguredTo(boolean told) {
-        attempts(3, 20);
+        setRetryPolicy(3, 20);
         if (told) {
-            setAllFailPolicy(AllFailPolicy.WAIT);
+            setPolicyWhenAllMessagesFail(AllFailPolicy.WAIT);
         }
         publish(10);
         new PollingConsumer("c", true);
 
-        run(300);
+        runConsumersFor(300);
 
         // The third attempt, which would be the last, comes after 40 s.
         assertThat(deadLetters()).hasSize(told ? 0 : 10);
@@ -341,15 +347,15 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void operatorCanEndABackoff() {
         publish(10);
         new PollingConsumer("c", false);
-        run(100);
+        runConsumersFor(100);
         assertThat(backoff()).isPresent();
 
-        setAllFailPolicy(AllFailPolicy.GO_ON);
+        setPolicyWhenAllMessagesFail(AllFailPolicy.GO_ON);
 
         runUntil(() -> deadLetters().size() == 10, 17 * 11);
         assertThat(backoff()).isEmpty();
-        setAllFailPolicy(AllFailPolicy.DEFAULT);
-        assertThat(leader.progress.settings("g").ifAllFail()).isEmpty();
+        setPolicyWhenAllMessagesFail(AllFailPolicy.DEFAULT);
+        assertThat(leader.groupTable.settings("g").allFailPolicy()).isEmpty();
     }
 
     /** There an operator could not switch it off. */
@@ -364,15 +370,15 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
     @Test
     void newLeaderRestartsTheFailureCountAndKeepsTheSetting() {
-        attempts(10, 10);
-        setAllFailPolicy(AllFailPolicy.WAIT);
+        setRetryPolicy(10, 10);
+        setPolicyWhenAllMessagesFail(AllFailPolicy.WAIT);
         publish(10);
         new PollingConsumer("c", true);
-        run(300);
+        runConsumersFor(300);
 
         failOver();
         assertThat(backoff()).isEmpty();
-        run(600);
+        runConsumersFor(600);
 
         assertThat(backoff()).isPresent();
         assertThat(deadLetters()).isEmpty();
@@ -382,8 +388,8 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void seekDoesNotEndTheBackoffAndTheConsumerIsToldTheReason() {
         publish(10);
         new PollingConsumer("c", true);
-        run(100);
-        programs.clear();
+        runConsumersFor(100);
+        consumers.clear();
 
         consumeService.seek("g", 1, ConsumeService.ResetMode.SEEK, Map.of(1, 0L), outcome -> {});
         advanceTime(10);

@@ -22,7 +22,7 @@ final class ConsumerGroupExpiryTest {
     private static final Duration WEEK = Duration.ofDays(7);
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final AtomicLong nanos = new AtomicLong(-3);
+    private final AtomicLong nowNanos = new AtomicLong(-3);
     private final List<String> expiredGroups = new ArrayList<>();
     private List<String> clients = List.of();
     private boolean isLeader = true;
@@ -37,12 +37,18 @@ final class ConsumerGroupExpiryTest {
 
     private ConsumerGroupExpiry expiry(Duration time) {
         return new ConsumerGroupExpiry(
-                time, leader.progress, () -> isLeader, group -> clients, expiredGroups::add, leader.clock, nanos::get);
+                time,
+                leader.groupTable,
+                () -> isLeader,
+                group -> clients,
+                expiredGroups::add,
+                leader.clock,
+                nowNanos::get);
     }
 
     private void advanceTime(Duration time) {
         for (int i = 0; i < 100; i++) {
-            nanos.addAndGet(time.toNanos() / 100);
+            nowNanos.addAndGet(time.toNanos() / 100);
             leader.nowMillis.addAndGet(time.toMillis() / 100);
             expiry.check();
         }
@@ -84,11 +90,11 @@ final class ConsumerGroupExpiryTest {
         advanceTime(Duration.ofDays(8));
         assertThat(expiry.isExpired("g")).isFalse();
         isLeader = true;
-        nanos.addAndGet(Duration.ofSeconds(30).toNanos());
+        nowNanos.addAndGet(Duration.ofSeconds(30).toNanos());
         expiry.check();
         assertThat(expiry.isExpired("g")).isFalse();
 
-        nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+        nowNanos.addAndGet(Duration.ofMinutes(1).toNanos());
         expiry.check();
 
         assertThat(expiry.isExpired("g")).isTrue();
@@ -109,7 +115,7 @@ final class ConsumerGroupExpiryTest {
 
     @Test
     void groupSettingsAreKeptUntilExplicitDeletion() {
-        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.attempts(3)));
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupWithMaxAttempts(3)));
         leader.commit(ConsumerProgressWorkload.consumeUpTo("h", 1, 0, 0));
         var settings = new ConsumerGroupSettings(
                 Optional.empty(),

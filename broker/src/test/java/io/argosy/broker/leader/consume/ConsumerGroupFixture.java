@@ -50,7 +50,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     static final String DLQ_TOPIC = "%DLQ%g";
 
     final ManualLoop loop = new ManualLoop();
-    final List<Consumer<String>> goneListeners = new ArrayList<>();
+    final List<Consumer<String>> clientGoneListeners = new ArrayList<>();
     final List<Consumer<String>> disconnectListeners = new ArrayList<>();
     final List<Runnable> leadershipListeners = new ArrayList<>();
     InMemoryStateStore store = new InMemoryStateStore();
@@ -58,11 +58,11 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     long term = 1;
     boolean isLeader = true;
     boolean attemptsLimited = true;
-    boolean filtersKept = true;
+    boolean filterPersistenceEnabled = true;
     /** The filters of live clients; empty while the leader does not know them. */
     Optional<Set<MessageFilter>> filters = Optional.empty();
 
-    boolean failuresKept = true;
+    boolean failureReasonsEnabled = true;
     boolean backoffEnabled = true;
 
     final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
@@ -85,7 +85,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         this,
                         leader.topics,
                         new TopicAccessChecker(leader.topics, ALLOW_ALL),
-                        leader.progress,
+                        leader.groupTable,
                         this,
                         "127.0.0.1",
                         loop,
@@ -93,18 +93,18 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         memory,
                         new ConsumeService.RetryFeatures(
                                 () -> attemptsLimited,
-                                () -> failuresKept,
+                                () -> failureReasonsEnabled,
                                 () -> backoffEnabled,
                                 () -> true,
                                 java.time.Duration.ofDays(3)),
-                        () -> filtersKept,
+                        () -> filterPersistenceEnabled,
                         () -> true,
                         loop),
                 ConsumeConfig.DEFAULT,
                 QueueMessageSource.of(
-                        leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.saved())),
+                        leader.queues, new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages())),
                 loop);
-        leader.queues.onAdvance(made::onAppended);
+        leader.queues.addAppendListener(made::onAppended);
         loop.runUntilIdle();
         return made;
     }
@@ -115,7 +115,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
         leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();
         leadershipListeners.clear();
-        goneListeners.clear();
+        clientGoneListeners.clear();
         disconnectListeners.clear();
         store = store.crash();
         leader = new LeaderFixture(store, leader.raft.entries());
@@ -144,7 +144,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
         loop.runUntilIdle();
     }
 
-    void attempts(int attempts, int... delaysSeconds) {
+    void setRetryPolicy(int attempts, int... delaysSeconds) {
         List<java.time.Duration> delays = new ArrayList<>();
         for (int seconds : delaysSeconds) {
             delays.add(java.time.Duration.ofSeconds(seconds));
@@ -170,7 +170,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     Sink receive(boolean push) {
-        var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g"));
+        var request = (push ? ConsumingFixture.pushRequest("g") : ConsumingFixture.receiveRequest("g"));
         return receiveFrom("orders", client("grpc-java"), request);
     }
 
@@ -180,7 +180,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     Code nack(Message message, int seconds, String agent) {
-        return changeInvisibility(message, seconds, agent).changeCode();
+        return changeInvisibility(message, seconds, agent).changeInvisibilityCode();
     }
 
     Sink changeInvisibility(Message message, int seconds, String agent) {
@@ -221,7 +221,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     long lag() {
-        return leader.progress.group("g").orElseThrow().queues().stream()
+        return leader.groupTable.group("g").orElseThrow().queues().stream()
                 .mapToLong(queue -> queue.lag())
                 .sum();
     }
@@ -254,7 +254,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     @Override
-    public void onGone(Consumer<String> listener) {
-        goneListeners.add(listener);
+    public void onDeparted(Consumer<String> listener) {
+        clientGoneListeners.add(listener);
     }
 }

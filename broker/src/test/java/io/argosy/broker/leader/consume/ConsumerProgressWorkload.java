@@ -22,7 +22,7 @@ import java.util.SplittableRandom;
 public final class ConsumerProgressWorkload {
 
     /** Of leases. */
-    public static final int NONCES = 3;
+    public static final int LEASE_NONCE_COUNT = 3;
 
     private static final int TOPICS = 10;
 
@@ -40,7 +40,7 @@ public final class ConsumerProgressWorkload {
     }
 
     /** Changes of any kind; without one, the command only makes a group known. */
-    public static ByteBuffer command(long timestampMillis, SplittableRandom random) {
+    public static ByteBuffer randomCommand(long timestampMillis, SplittableRandom random) {
         List<QueueChange> changes = new ArrayList<>();
         for (int i = random.nextInt(8); i > 0; i--) {
             GroupQueueKey queue =
@@ -52,7 +52,7 @@ public final class ConsumerProgressWorkload {
 
     /** Offsets rise with time, slowly enough to meet again, and soon pass the end of a stored chunk. */
     private static ProgressChange randomChange(long timestampMillis, SplittableRandom random) {
-        long first = offset(timestampMillis, random);
+        long first = randomOffset(timestampMillis, random);
         int count = 1 + random.nextInt(32);
         return switch (random.nextInt(10)) {
             case 0 -> new ProgressChange.Opened(first);
@@ -61,20 +61,20 @@ public final class ConsumerProgressWorkload {
                 random.nextInt(3) == 0
                         ? new ProgressChange.OffsetReset(first, timestampMillis)
                         : new ProgressChange.PullCommitted(first);
-            case 3, 4, 5 -> new ProgressChange.Leased(first, count, lease(timestampMillis, random));
+            case 3, 4, 5 -> new ProgressChange.Leased(first, count, randomLease(timestampMillis, random));
             default -> new ProgressChange.Acked(first, count);
         };
     }
 
-    public static long offset(long timestampMillis, SplittableRandom random) {
-        return AckedOffsets.CHUNK_OFFSETS - 100 + timestampMillis / 8 + random.nextInt(60);
+    public static long randomOffset(long timestampMillis, SplittableRandom random) {
+        return AckedOffsets.OFFSETS_PER_CHUNK - 100 + timestampMillis / 8 + random.nextInt(60);
     }
 
-    private static Lease lease(long timestampMillis, SplittableRandom random) {
+    private static Lease randomLease(long timestampMillis, SplittableRandom random) {
         Lease lease = new Lease(
                 1 + random.nextInt(3),
                 timestampMillis + random.nextInt(100),
-                random.nextInt(NONCES),
+                random.nextInt(LEASE_NONCE_COUNT),
                 "c" + random.nextInt(3),
                 random.nextInt(3),
                 random.nextBoolean());
@@ -104,9 +104,10 @@ public final class ConsumerProgressWorkload {
             }
             for (QueueView queue : group.queues()) {
                 // Not what was deleted unread: each replica counts that since its start.
-                hash = hash * 31 + Objects.hash(queue.base(), queue.ackedAboveBase(), queue.inFlight(), queue.lag());
+                hash = hash * 31
+                        + Objects.hash(queue.baseOffset(), queue.ackedAboveBase(), queue.inFlight(), queue.lag());
                 GroupQueueKey ref = new GroupQueueKey(name, queue.topicId(), queue.queueId());
-                hash = hash * 31 + groupTable.copyOf(ref).hashCode();
+                hash = hash * 31 + groupTable.copyProgress(ref).hashCode();
             }
         }
         return hash;

@@ -81,7 +81,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     boolean attemptsLimited;
 
     /** Whether the feature level has acknowledgement timeouts and renewable leases. */
-    boolean ackTimeouts = true;
+    boolean ackTimeoutsEnabled = true;
 
     /** Happens once, as soon as the leader has seen where a queue ends. */
     Runnable onOffsetLookup = () -> {};
@@ -94,18 +94,18 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     ConsumerGroupTable groupTable;
     ConsumeService consumeService;
     Optional<RuntimeException> readFailure = Optional.empty();
-    final ByteBudget responseBytes = new ByteBudget(64 << 20, Integer.MAX_VALUE);
+    final ByteBudget responseBudget = new ByteBudget(64 << 20, Integer.MAX_VALUE);
     final LeaderMemoryBudget memory;
     private final ConsumeConfig config;
     private final Map<Integer, List<StoredMessage>> queues = new HashMap<>();
     private final Map<Integer, Long> minOffsets = new HashMap<>();
     private final Set<String> goneClients = new HashSet<>();
-    private final List<Consumer<String>> goneListeners = new ArrayList<>();
+    private final List<Consumer<String>> clientGoneListeners = new ArrayList<>();
     private final List<Consumer<String>> disconnectedListeners = new ArrayList<>();
     private final List<Consumer<Change>> topicListeners = new ArrayList<>();
     private boolean topicExists = true;
     /** The filters of other live clients, in any consumer group. */
-    Optional<Set<MessageFilter>> otherFilters = Optional.of(Set.of());
+    Optional<Set<MessageFilter>> filtersOfOtherClients = Optional.of(Set.of());
 
     boolean permissionsRevoked;
 
@@ -128,17 +128,17 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         this.memory = memory;
         groupTable = loadGroupTable();
         raft = new SingleReplicaLog(store, groupTable);
-        consumeService = create();
+        consumeService = createConsumeService();
         loop.runUntilIdle();
     }
 
     private ConsumerGroupTable loadGroupTable() {
         DeletionCounts deletions = new DeletionCounts(new TopicTable(store), this, () -> true);
         return new ConsumerGroupTable(
-                store, topicId -> topicExists, topicId -> true, this, deletions, () -> ackTimeouts);
+                store, topicId -> topicExists, topicId -> true, this, deletions, () -> ackTimeoutsEnabled);
     }
 
-    private ConsumeService create() {
+    private ConsumeService createConsumeService() {
         return new ConsumeService(
                 new ConsumeService.Dependencies(
                         raft,
@@ -150,13 +150,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         this,
                         "127.0.0.1",
                         loop,
-                        responseBytes,
+                        responseBudget,
                         memory,
                         new ConsumeService.RetryFeatures(
                                 () -> attemptsLimited,
                                 () -> true,
                                 () -> attemptsLimited,
-                                () -> ackTimeouts,
+                                () -> ackTimeoutsEnabled,
                                 java.time.Duration.ofDays(3)),
                         () -> false,
                         () -> true,
@@ -173,7 +173,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         groupTable = loadGroupTable();
         raft.applier(groupTable);
         raft.becomeLeader(raft.view().term() + 1, true);
-        consumeService = create();
+        consumeService = createConsumeService();
         loop.runUntilIdle();
     }
 
@@ -228,7 +228,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     void expireClient(String client) {
         goneClients.add(client);
-        goneListeners.forEach(listener -> listener.accept(client));
+        clientGoneListeners.forEach(listener -> listener.accept(client));
         loop.runUntilIdle();
     }
 
@@ -275,7 +275,9 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     /** As applied, of group "g". */
     QueueProgress progress(int queueId) {
-        return groupTable.copyOf(new GroupQueueKey("g", TOPIC_ID, queueId)).orElseThrow();
+        return groupTable
+                .copyProgress(new GroupQueueKey("g", TOPIC_ID, queueId))
+                .orElseThrow();
     }
 
     /** As the leader sees it. */
@@ -293,7 +295,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         return anonymousContext(id, "JAVA", "5.2.0", "", "grpc-java", loop.nanoTime() + 30_000_000_000L);
     }
 
-    static ReceiveMessageRequest.Builder receive(String group) {
+    static ReceiveMessageRequest.Builder receiveRequest(String group) {
         return ReceiveMessageRequest.newBuilder()
                 .setGroup(resource(group))
                 .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("topic")))
@@ -302,8 +304,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setLongPollingTimeout(Duration.newBuilder().setSeconds(5));
     }
 
-    static ReceiveMessageRequest.Builder push(String group) {
-        return receive(group).clearInvisibleDuration().setAutoRenew(true);
+    static ReceiveMessageRequest.Builder pushRequest(String group) {
+        return receiveRequest(group).clearInvisibleDuration().setAutoRenew(true);
     }
 
     Sink call(String client, ReceiveMessageRequest.Builder request) {
@@ -331,7 +333,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     /** Renews leases of group "g" as the client. */
     RenewLeasesResponse renew(String client, String... handles) {
-        Sink sink = new Sink(ClientRpcMethod.named("RenewLeases").orElseThrow(), ByteString.EMPTY);
+        Sink sink = new Sink(ClientRpcMethod.findByName("RenewLeases").orElseThrow(), ByteString.EMPTY);
         RenewLeasesRequest request = RenewLeasesRequest.newBuilder()
                 .setGroup(resource("g"))
                 .setTopic(resource("topic"))
@@ -409,7 +411,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
             onCancel.forEach(Runnable::run);
         }
 
-        boolean answered() {
+        boolean hasResponse() {
             return completed || notLeader;
         }
 
@@ -467,13 +469,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
             return parse(AckMessageResponse.parser(), responses.get(0));
         }
 
-        ChangeInvisibleDurationResponse changeResponse() {
+        ChangeInvisibleDurationResponse changeInvisibilityResponse() {
             assertThat(completed).isTrue();
             return parse(ChangeInvisibleDurationResponse.parser(), responses.get(0));
         }
 
-        Code changeCode() {
-            return changeResponse().getStatus().getCode();
+        Code changeInvisibilityCode() {
+            return changeInvisibilityResponse().getStatus().getCode();
         }
 
         List<PullMessageResponse> pullResponses() {
@@ -489,7 +491,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
         @Override
         public void next(ByteString response) {
-            assertThat(answered()).isFalse();
+            assertThat(hasResponse()).isFalse();
             responses.add(response);
         }
 
@@ -500,19 +502,19 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
         @Override
         public void complete() {
-            assertThat(answered()).isFalse();
+            assertThat(hasResponse()).isFalse();
             completed = true;
         }
 
         @Override
         public void notLeader() {
-            assertThat(answered()).isFalse();
+            assertThat(hasResponse()).isFalse();
             assertThat(responses).isEmpty();
             notLeader = true;
         }
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return cancelled;
         }
 
@@ -592,7 +594,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     }
 
     @Override
-    public long tags(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
+    public long visitTagHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long end = Math.min(maxOffset(topicId, queueId), from + messagesMax);
         for (long i = from; i < end; i++) {
@@ -606,13 +608,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     }
 
     @Override
-    public long groups(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
+    public long visitMessageGroupHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor) {
         throw new AssertionError("no topic here has messages in order");
     }
 
     @Override
     public Optional<Set<MessageFilter>> filters(String group, String topic) {
-        return otherFilters;
+        return filtersOfOtherClients;
     }
 
     @Override
@@ -626,8 +628,8 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     }
 
     @Override
-    public void onGone(Consumer<String> listener) {
-        goneListeners.add(listener);
+    public void onDeparted(Consumer<String> listener) {
+        clientGoneListeners.add(listener);
     }
 
     /** Consumers' progress has none. */

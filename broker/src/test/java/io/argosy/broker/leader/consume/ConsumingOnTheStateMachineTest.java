@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
-import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
@@ -152,7 +152,7 @@ class ConsumingOnTheStateMachineTest {
     }
 
     private static Sink awaitResponse(Sink sink) {
-        Awaitility.await().until(sink::answered);
+        Awaitility.await().until(sink::hasResponse);
         return sink;
     }
 
@@ -173,7 +173,7 @@ class ConsumingOnTheStateMachineTest {
         Replica(InMemoryStateStore store, List<LogEntry> log) {
             this.store = store;
             state = ReplicatedState.of(store);
-            groupTable = state.progress();
+            groupTable = state.consumerGroups();
             raft = new SingleNodeRaft(state.machine(), log);
             view = new View(log.size() + 1, Optional.empty(), true);
             consumeService = ConsumeService.start(
@@ -196,7 +196,7 @@ class ConsumingOnTheStateMachineTest {
                             InstantSource.system()),
                     ConsumeConfig.DEFAULT,
                     state.queues(),
-                    new QueueReader(new MessageLog(raft::log), state.topics(), state.saved()),
+                    new QueueReader(new MessageLog(raft::log), state.topics(), state.savedMessages()),
                     new ConsumeLoopThread("consume", System::nanoTime, failures::add));
         }
 
@@ -227,7 +227,7 @@ class ConsumingOnTheStateMachineTest {
         Sink receive() {
             Sink sink = new Sink();
             GrpcCalls.receiveMessage(consumeService)
-                    .handle(context(), ConsumingFixture.push("g").build().toByteString(), sink);
+                    .handle(context(), ConsumingFixture.pushRequest("g").build().toByteString(), sink);
             return sink;
         }
 
@@ -256,11 +256,11 @@ class ConsumingOnTheStateMachineTest {
                     .build();
             CommandProposer proposer = new CommandProposer(raft, state.machine()::result);
             var resolver = LeaderFixture.topicResolver(
-                    proposer, state.topics(), TopicCatalog.AutoCreate.DEFAULT, OPEN_GATE, InstantSource.system());
+                    proposer, state.topics(), TopicCatalog.AutoCreate.DEFAULT, OPEN_WRITE_GATE, InstantSource.system());
             AtomicSendPublisher call = new AtomicSendPublisher(
                     proposer, resolver, state.features(), consumeService.ackClaimer(), InstantSource.system());
             Sink sink = new Sink();
-            ProducerRpcMethods.sendTogether(call).handle(context(), request, sink);
+            ProducerRpcMethods.atomicSendHandler(call).handle(context(), request, sink);
             return parse(
                     SendTogetherResponse.parser(), awaitResponse(sink).responses.get(0));
         }
@@ -303,6 +303,6 @@ class ConsumingOnTheStateMachineTest {
         public void onDisconnected(Consumer<String> listener) {}
 
         @Override
-        public void onGone(Consumer<String> listener) {}
+        public void onDeparted(Consumer<String> listener) {}
     }
 }

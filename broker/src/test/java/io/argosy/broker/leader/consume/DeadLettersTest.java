@@ -43,7 +43,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void messageIsDeadLetteredWithItsReasonAfterTheLastNack() {
-        attempts(2, 1);
+        setRetryPolicy(2, 1);
         publish(3);
         List<Message> first = receive(true).messages();
         assertThat(first).hasSize(3);
@@ -72,17 +72,17 @@ class DeadLettersTest extends ConsumerGroupFixture {
                     .containsEntry("DLQ_ORIGIN_OFFSET", "1");
         });
         assertThat(lag()).isEqualTo(2);
-        assertThat(receive(true).answered()).isFalse();
+        assertThat(receive(true).hasResponse()).isFalse();
     }
 
-    private void fail(String failure) {
+    private void receiveAndNack(String failure) {
         Sink sink = changeInvisibility(receive(true).messages().get(0), 1, "argosy-client", failure);
-        assertThat(sink.changeCode()).isEqualTo(Code.OK);
+        assertThat(sink.changeInvisibilityCode()).isEqualTo(Code.OK);
     }
 
     /** Publishes messages and lets their only attempt time out. */
     private void createDeadLetters(int count) {
-        attempts(1);
+        setRetryPolicy(1);
         publish(count);
         receive(false);
         advanceTime(11);
@@ -95,16 +95,16 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLetterKeepsItsLastFailureAcrossLeaderChanges() {
-        attempts(2, 1);
+        setRetryPolicy(2, 1);
         publish(1);
-        fail("NoRoute: first");
+        receiveAndNack("NoRoute: first");
         advanceTime(2);
         Message last = receive(true).messages().get(0);
         // The nack is the last entry that reaches the log.
         leader.raft.pauseCommits();
         changeInvisibility(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
         leader.raft.resumeCommits();
-        leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         advanceTime(1);
         assertThat(deadLetters()).isEmpty();
 
@@ -120,9 +120,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLetterOmitsTheFailureOfAnEarlierAttempt() {
-        attempts(2, 1);
+        setRetryPolicy(2, 1);
         publish(1);
-        fail("NoRoute: first");
+        receiveAndNack("NoRoute: first");
         advanceTime(2);
         assertThat(receive(false).messages()).hasSize(1);
 
@@ -136,11 +136,11 @@ class DeadLettersTest extends ConsumerGroupFixture {
     /** An older replica could not read the entry. */
     @Test
     void failureReasonsAreNotLoggedBelowTheFeatureLevel() {
-        failuresKept = false;
-        attempts(1);
+        failureReasonsEnabled = false;
+        setRetryPolicy(1);
         publish(1);
 
-        fail("NoRoute");
+        receiveAndNack("NoRoute");
         advanceTime(1);
 
         assertThat(deadLetterProperties()).containsEntry("DLQ_REASON", "refused by its consumer");
@@ -154,25 +154,25 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void failureReasonsAreKeptWithinTheMemoryLimit() {
         LeaderMemoryBudget.Account texts = memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS);
-        attempts(2, 1);
+        setRetryPolicy(2, 1);
         publish(1);
-        fail("x".repeat(200));
-        assertThat(texts.bytes()).isGreaterThan(200);
+        receiveAndNack("x".repeat(200));
+        assertThat(texts.categoryBytes()).isGreaterThan(200);
         advanceTime(2);
 
         texts.forceReserve(memory.maxBytes() / 2);
-        fail("NoRoute");
+        receiveAndNack("NoRoute");
         texts.release(memory.maxBytes() / 2);
         advanceTime(1);
 
         assertThat(deadLetterProperties()).containsEntry("DLQ_ATTEMPTS", "2").doesNotContainKey("DLQ_FAILURE");
-        assertThat(texts.bytes()).isZero();
+        assertThat(texts.categoryBytes()).isZero();
     }
 
     /** No consumer waits for messages of the group by then. */
     @Test
     void timeoutOfTheLastAttemptAlsoDeadLetters() {
-        attempts(1);
+        setRetryPolicy(1);
         publish(20);
         assertThat(receive(false).messages()).hasSize(20);
 
@@ -184,7 +184,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void eachMessageIsDeadLetteredOnceAcrossLeaderChanges() {
-        attempts(1);
+        setRetryPolicy(1);
         publish(30);
         assertThat(receive(false).messages()).hasSize(30);
         leader.raft.pauseCommits();
@@ -197,7 +197,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         receive(false);
         advanceTime(30);
 
-        assertThat(sink.answered()).isTrue();
+        assertThat(sink.hasResponse()).isTrue();
         assertThat(deadLetters().stream()
                         .map(deadLetter -> deadLetter.getSystemProperties().getMessageId()))
                 .hasSize(30)
@@ -208,14 +208,14 @@ class DeadLettersTest extends ConsumerGroupFixture {
     /** A move whose outcome the proposer never learned is not applied twice. */
     @Test
     void deadLetterMoveWithUnknownOutcomeIsResolved() {
-        attempts(1);
+        setRetryPolicy(1);
         publish(1);
         receive(false);
         leader.commit(new CreateTopic(1, DLQ_TOPIC, 1, java.time.Duration.ofDays(3)));
-        leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         advanceTime(11);
         assertThat(deadLetters()).isEmpty();
-        leader.raft.acceptAll();
+        leader.raft.acceptAllProposals();
         advanceTime(10);
 
         assertThat(deadLetters()).hasSize(1);
@@ -238,7 +238,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void attemptsAreUnlimitedBelowTheFeatureLevel() {
         attemptsLimited = false;
-        attempts(1);
+        setRetryPolicy(1);
         publish(1);
         for (int attempt = 0; attempt < 20; attempt++) {
             assertThat(receive(false).messages()).hasSize(1);
@@ -250,9 +250,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void deadLetterThatFailsStaysInTheDeadLetterQueue() {
         createDeadLetters(1);
-        leader.commit(new ConfigureConsumerGroup(1, "readers", TestSettings.attempts(1)));
+        leader.commit(new ConfigureConsumerGroup(1, "readers", TestSettings.groupWithMaxAttempts(1)));
         for (int attempt = 0; attempt < 3; attempt++) {
-            var request = ConsumingFixture.receive("readers");
+            var request = ConsumingFixture.receiveRequest("readers");
             Sink sink = receiveFrom(DLQ_TOPIC, client("grpc-java"), request);
             assertThat(sink.messages()).hasSize(1);
             advanceTime(11);
@@ -262,18 +262,18 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void groupRetryDelaysOverrideShorterClientDelays() {
-        attempts(5, 20, 60);
+        setRetryPolicy(5, 20, 60);
         publish(1);
         Message message = receive(true).messages().get(0);
         nack(message, 0, "grpc-java");
         advanceTime(18);
         Sink early = receive(true);
-        assertThat(early.answered()).isFalse();
+        assertThat(early.hasResponse()).isFalse();
         advanceTime(3);
         Message again = early.messages().get(0);
         nack(again, 0, "grpc-java");
         advanceTime(55);
-        assertThat(receive(true).answered()).isFalse();
+        assertThat(receive(true).hasResponse()).isFalse();
     }
 
     /** That client interprets the configured seconds as milliseconds. */
@@ -283,7 +283,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         Message message = receive(true).messages().get(0);
         nack(message, 0, "grpc-node-js/1.14");
         Sink early = receive(true);
-        assertThat(early.answered()).isFalse();
+        assertThat(early.hasResponse()).isFalse();
         advanceTime(1);
         assertThat(early.messages()).hasSize(1);
     }
@@ -311,7 +311,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         leader.raft.pauseCommits();
         Sink sink = forwardToDlq(message);
         advanceTime(10);
-        assertThat(sink.answered()).isFalse();
+        assertThat(sink.hasResponse()).isFalse();
         failOver();
 
         assertThat(deadLetters()).isEmpty();
@@ -334,7 +334,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).hasSize(1);
         advanceTime(60);
 
-        assertThat(receive(false).answered()).isFalse();
+        assertThat(receive(false).hasResponse()).isFalse();
     }
 
     private static Code code(Sink sink) throws Exception {
@@ -367,7 +367,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void deadLettersAreRedrivenOnceEvenIfTheRedriveStartsRepeatedly() {
         createDeadLetters(5);
         assertThat(deadLetters()).hasSize(5);
-        leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("disk full"));
         List<RedriveResult> broken = redrive(MessageFilter.ALL, 3);
         failOver();
 
@@ -413,14 +413,14 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     private Sink receiveOne() {
-        var request = ConsumingFixture.receive("g").setBatchSize(1);
+        var request = ConsumingFixture.receiveRequest("g").setBatchSize(1);
         return receiveFrom("orders", client("grpc-java"), request);
     }
 
     /** Dead-letters ten messages of each message group, out of send order. */
-    private void shuffledDeadLetters() {
+    private void createDeadLettersOutOfOrder() {
         publishInOrder(20);
-        attempts(1);
+        setRetryPolicy(1);
         List<Message> received = receive(false).messages();
         assertThat(received).hasSize(20);
         for (int i = 0; i < 20; i++) {
@@ -444,7 +444,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void redriveKeepsMessageGroupOrder() {
-        shuffledDeadLetters();
+        createDeadLettersOutOfOrder();
         List<DeadLetterRef> deadLetters = new ArrayList<>(listDeadLetters(MessageFilter.ALL, 0));
         deadLetters.sort(java.util.Comparator.comparing(DeadLetterRef::originOffset));
         List<RedriveResult> responses = new ArrayList<>();
@@ -463,8 +463,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void redriveWithoutAListAlsoKeepsOrder() {
-        shuffledDeadLetters();
+    void redriveByFilterKeepsMessageGroupOrder() {
+        createDeadLettersOutOfOrder();
 
         assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 20, ""));
 
@@ -476,7 +476,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     /** All groups that read the topic would get them again. */
     @Test
     void deadLettersStayIfTheOperatorMayNotWriteToTheirTopic() {
-        shuffledDeadLetters();
+        createDeadLettersOutOfOrder();
         // The origin topic that the caller states is ignored.
         List<DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0).stream()
                 .map(deadLetter -> new DeadLetterRef(deadLetter.queueId(), deadLetter.offset(), "own", 0, 0, ""))
@@ -496,7 +496,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLettersOfADeletedTopicStay() {
-        shuffledDeadLetters();
+        createDeadLettersOutOfOrder();
         List<DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0);
         leader.commit(new DeleteTopic(1, "orders"));
         List<RedriveResult> responses = new ArrayList<>();
@@ -538,7 +538,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         Message poison = receiveOne().messages().get(0);
         receiveOne();
         Sink waiting = receiveOne();
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
 
         DeadLetterOperations.MoveResult buried = moveToDlq(0, 0);
 
@@ -593,7 +593,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.pausedUntil(loop.millis() + 2500, "")));
         Sink waiting = receive(false);
         advanceTime(2);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         advanceTime(2);
         assertThat(waiting.messages()).hasSize(1);
     }
@@ -615,7 +615,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         publish(1);
         startGroupAtLatest();
         Sink waiting = receive(false);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         publish(1);
         assertThat(acknowledge(waiting.messages().get(0))).isEqualTo(Code.OK);
 
@@ -640,6 +640,6 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     private void startGroupAtLatest() {
-        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.startAt(StartPosition.LATEST)));
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.groupStartingAt(StartPosition.LATEST)));
     }
 }

@@ -40,8 +40,8 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 leader.messageLog,
                 leader.state,
                 leader.proposer,
-                leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
-                consumeService::deadLetterExpiring,
+                leader.reserveAllocator(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
+                consumeService::deadLetterExpiringMessages,
                 leader.copier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
@@ -97,13 +97,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .allSatisfy(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
                         .containsEntry("DLQ_REASON", "expired")
                         .containsEntry("DLQ_ATTEMPTS", "1"));
-        assertThat(leader.progress.group("g").orElseThrow().queues())
+        assertThat(leader.groupTable.group("g").orElseThrow().queues())
                 .singleElement()
-                .satisfies(queue -> assertThat(queue.deletedUnread()).isEqualTo(5));
+                .satisfies(queue -> assertThat(queue.deletedUnreadCount()).isEqualTo(5));
     }
 
     @Test
-    void unacknowledgedMessagesOfAProtectedTopicAreSavedAndRedeliveredInstead() {
+    void unackedMessagesOfAProtectedTopicSurviveRetentionAndAreRedelivered() {
         leader.commit(new RaiseFeatureLevel(loop.millis(), Feature.LEVEL_SUPPORTED));
         publish(10);
         assertThat(receive(false).messages()).hasSize(10);
@@ -114,7 +114,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
             runRetention();
         }
 
-        assertThat(leader.queues.firstInLog(1, 1)).isEqualTo(10);
+        assertThat(leader.queues.firstOffsetInLog(1, 1)).isEqualTo(10);
         assertThat(minOffset()).isZero();
         assertThat(deadLetterIds()).isEmpty();
         assertThat(receive(false).messages()).hasSize(10);
@@ -124,7 +124,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     @Test
     void newLeaderDeadLettersExpiringMessagesWithoutAReceive() {
         publish(10);
-        attempts(1);
+        setRetryPolicy(1);
         receive(false);
         advanceTime(1);
         failOver();
@@ -140,7 +140,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void newLeaderResumesAnInterruptedMove() {
+    void newLeaderResumesAnInterruptedMoveToTheDlq() {
         publish(10);
         receive(false);
         advanceTime(11);
@@ -188,7 +188,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         advanceTime(60);
 
         assertThat(deadLetterIds()).containsExactly("M0");
-        assertThat(receive(false).answered()).isFalse();
+        assertThat(receive(false).hasResponse()).isFalse();
     }
 
     @Test
@@ -226,12 +226,12 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
     @Test
     void retentionAlsoDeletesDeadLetters() {
-        attempts(1);
+        setRetryPolicy(1);
         publish(1);
         receive(false);
         advanceTime(11);
         assertThat(deadLetters()).hasSize(1);
-        var request = ConsumingFixture.receive("readers");
+        var request = ConsumingFixture.receiveRequest("readers");
         Sink sink = receiveFrom(DLQ_TOPIC, client("grpc-java"), request);
         assertThat(sink.messages()).hasSize(1);
         advanceTime(1);
@@ -259,7 +259,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
-    private void floodTo(int percent) {
+    private void fillLogToPercent(int percent) {
         fillLog();
         int topicId = leader.topics.topic("filler").orElseThrow().topicId();
         int bytes = (int) (LOG_BYTES_MAX / 100L * percent - leader.raft.status().logBytes());
@@ -273,11 +273,11 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(2);
         receive(false);
         advanceTime(11);
-        floodTo(91);
+        fillLogToPercent(91);
 
         runRetention();
 
-        assertThat(retention.gate().closed()).isPresent();
+        assertThat(retention.gate().rejectionReason()).isPresent();
         assertThat(minOffset()).isEqualTo(2);
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
@@ -287,7 +287,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(2);
         receive(false);
         advanceTime(11);
-        floodTo(96);
+        fillLogToPercent(96);
         Logger logger = (Logger) LoggerFactory.getLogger(RetentionDeadLetterJob.class);
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
         logged.start();
@@ -312,10 +312,10 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .singleElement()
                 .asString()
                 .contains("the log is full");
-        assertThat(leader.progress.group("g").orElseThrow().queues())
+        assertThat(leader.groupTable.group("g").orElseThrow().queues())
                 .singleElement()
                 .satisfies(queue -> assertThat(queue.inFlight()).isZero())
-                .satisfies(queue -> assertThat(queue.deletedUnread()).isEqualTo(2));
+                .satisfies(queue -> assertThat(queue.deletedUnreadCount()).isEqualTo(2));
     }
 
     @Test

@@ -30,7 +30,7 @@ class FetchDiskReaderTest {
     private final LogIndexLruCache<LogEntry> cache = FetchDiskReader.newCache();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(4096);
     private int entriesRead;
-    private int messages;
+    private int messageCount;
     private long corruptIndex;
 
     @BeforeEach
@@ -40,7 +40,7 @@ class FetchDiskReaderTest {
     }
 
     private CompactBatch batch(int queueId) {
-        return CompactBatch.of(CompactBatches.command(CompactBatches.batch(0, queueId, 1, "m" + messages++), 1, 1));
+        return CompactBatch.of(CompactBatches.command(CompactBatches.batch(0, queueId, 1, "m" + messageCount++), 1, 1));
     }
 
     /** Returns the log index of the last entry. */
@@ -99,7 +99,7 @@ class FetchDiskReaderTest {
 
     @Test
     void responsesAndTheCacheAreBounded() {
-        int limit = FetchDiskReader.SHARED_RUNS_MAX;
+        int limit = FetchDiskReader.MULTI_QUEUE_RANGES_MAX;
         addMultiQueueEntries(3 * limit);
 
         for (int offset : new int[] {0, limit, 2 * limit, 0}) {

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Duration;
@@ -32,13 +32,13 @@ class FilteredReceiveTest {
     }
 
     private static ReceiveMessageRequest.Builder tagRequest(String tags) {
-        return receive("g")
+        return receiveRequest("g")
                 .setFilterExpression(
                         FilterExpression.newBuilder().setType(FilterType.TAG).setExpression(tags));
     }
 
     private static ReceiveMessageRequest.Builder sqlRequest(String condition) {
-        return receive("g")
+        return receiveRequest("g")
                 .setFilterExpression(
                         FilterExpression.newBuilder().setType(FilterType.SQL).setExpression(condition));
     }
@@ -55,7 +55,7 @@ class FilteredReceiveTest {
         for (int i = 0; i < 3; i++) {
             assertThat(f.ackCode("g", received.handle(i))).isEqualTo(Code.OK);
         }
-        assertThat(f.progress(0).base()).isEqualTo(6);
+        assertThat(f.progress(0).baseOffset()).isEqualTo(6);
     }
 
     @Test
@@ -70,7 +70,7 @@ class FilteredReceiveTest {
     void waitingConsumerWakesForAMatchingMessage() {
         Sink waiting = f.call("c1", tagRequest("a"));
         f.publish(0, 1, "b");
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
 
         f.publish(0, 1, "a");
 
@@ -92,9 +92,9 @@ class FilteredReceiveTest {
         assertThat(first.get(first.size() - 1).getNextOffset()).isEqualTo(2005);
 
         Sink waiting = f.pull(3, 0, "c");
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         f.publish(0, 1, "b");
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         f.advanceTime(6000);
         assertThat(waiting.pullStatus().getCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
         assertThat(waiting.pullResponses().get(1).getNextOffset()).isEqualTo(2006);
@@ -102,7 +102,7 @@ class FilteredReceiveTest {
 
     @Test
     void differentFiltersInOneGroupLoseNothing() {
-        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("b")));
+        f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "a");
         f.publish(0, 1, "b");
         Sink first = f.call("c1", tagRequest("a"));
@@ -112,7 +112,7 @@ class FilteredReceiveTest {
 
         assertThat(first.ids()).containsExactly("M0-0");
         assertThat(second.ids()).containsExactly("M0-1");
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
         assertThat(waiting.ids()).containsExactly("M0-3");
@@ -122,7 +122,7 @@ class FilteredReceiveTest {
     /** There can be millions of offset ranges between two matching messages. */
     @Test
     void removedFilterCausesNoDuplicateAcks() {
-        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b")));
+        f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b")));
         for (int i = 0; i < 10; i++) {
             f.publish(0, 1, "a");
             f.publish(0, 1, "b");
@@ -138,36 +138,36 @@ class FilteredReceiveTest {
         }
         int before = f.raft.entries.size();
 
-        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a")));
+        f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("a")));
         f.expireClient("c2");
         f.advanceTime(20_000);
 
-        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.progress(0).baseOffset()).isZero();
         assertThat(f.raft.entries.subList(before, f.raft.entries.size())).isEmpty();
     }
 
     @Test
     void messageThatMayMatchALiveClientWaitsForThatClient() {
-        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("b")));
+        f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
         Sink received = f.call("c1", tagRequest("a"));
         f.ackCode("g", received.handle(0));
 
-        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.progress(0).baseOffset()).isZero();
         assertThat(f.call("c2", tagRequest("b")).ids()).containsExactly("M0-0");
     }
 
     @Test
     void nothingIsSkippedWhileOtherFiltersAreUnknown() {
-        f.otherFilters = Optional.empty();
+        f.filtersOfOtherClients = Optional.empty();
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
         f.ackCode("g", f.call("c1", tagRequest("a")).handle(0));
 
-        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.progress(0).baseOffset()).isZero();
     }
 
     @Test
@@ -188,7 +188,7 @@ class FilteredReceiveTest {
         f.publish(0, 3, "a");
         f.call("old", tagRequest("a"));
         f.expireClient("old");
-        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a || b")));
+        f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("a || b")));
         f.advanceTime(10_000);
 
         assertThat(f.call("new", tagRequest("a || b")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
@@ -232,7 +232,7 @@ class FilteredReceiveTest {
         f.publish(0, 1, "a");
         f.readFailure = Optional.of(new IllegalStateException("damaged"));
         Sink waiting = f.call("c1", sqlRequest("number = '0'"));
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
 
         f.readFailure = Optional.empty();
         f.advanceTime(1_000);
@@ -249,7 +249,7 @@ class FilteredReceiveTest {
         Set<String> expected = new HashSet<>();
         Set<String> acknowledged = new HashSet<>();
         int[] published = new int[3];
-        f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b || a")));
+        f.filtersOfOtherClients = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b || a")));
         for (int step = 0; step < 300; step++) {
             int queue = random.nextInt(3);
             int choice = random.nextInt(10);
@@ -262,24 +262,24 @@ class FilteredReceiveTest {
                 published[queue] += count;
                 f.publish(queue, count, tag);
             } else if (choice < 9) {
-                take(random.nextBoolean() ? "a" : "a || b", random.nextInt(4) > 0, acknowledged);
+                receiveWithFilter(random.nextBoolean() ? "a" : "a || b", random.nextInt(4) > 0, acknowledged);
             } else if (random.nextInt(5) == 0) {
                 f.changeLeader();
             }
         }
         for (int i = 0; i < 60 && acknowledged.size() < expected.size(); i++) {
             f.advanceTime(10_000);
-            take("a || b", true, acknowledged);
+            receiveWithFilter("a || b", true, acknowledged);
         }
         assertThat(acknowledged).isEqualTo(expected);
         for (int queue = 0; queue < 3; queue++) {
-            assertThat(f.progress(queue).base()).isEqualTo(published[queue]);
+            assertThat(f.progress(queue).baseOffset()).isEqualTo(published[queue]);
         }
     }
 
-    private void take(String filter, boolean acknowledge, Set<String> acknowledged) {
+    private void receiveWithFilter(String filter, boolean acknowledge, Set<String> acknowledged) {
         Sink sink = f.call("client of " + filter, tagRequest(filter).setBatchSize(5));
-        if (!sink.answered()) {
+        if (!sink.hasResponse()) {
             sink.cancel();
             f.loop.runUntilIdle();
             return;

@@ -20,51 +20,54 @@ final class GrpcCalls {
     private GrpcCalls() {}
 
     static LeaderRpcHandler receiveMessage(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(ReceiveMessageRequest.parser(), leases(consumeService)::receive);
+        return LeaderRpcHandler.withRequestParser(
+                ReceiveMessageRequest.parser(), leaseHandlers(consumeService)::receive);
     }
 
     static LeaderRpcHandler ackMessage(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(AckMessageRequest.parser(), leases(consumeService)::ack);
+        return LeaderRpcHandler.withRequestParser(AckMessageRequest.parser(), leaseHandlers(consumeService)::ack);
     }
 
     static LeaderRpcHandler renewLeases(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(RenewLeasesRequest.parser(), leases(consumeService)::renew);
+        return LeaderRpcHandler.withRequestParser(RenewLeasesRequest.parser(), leaseHandlers(consumeService)::renew);
     }
 
     static LeaderRpcHandler changeInvisibleDuration(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(
-                ChangeInvisibleDurationRequest.parser(), leases(consumeService)::changeInvisibleDuration);
+        return LeaderRpcHandler.withRequestParser(
+                ChangeInvisibleDurationRequest.parser(), leaseHandlers(consumeService)::changeInvisibleDuration);
     }
 
     static LeaderRpcHandler forwardToDeadLetters(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(
-                ForwardMessageToDeadLetterQueueRequest.parser(), leases(consumeService)::deadLetter);
+        return LeaderRpcHandler.withRequestParser(
+                ForwardMessageToDeadLetterQueueRequest.parser(), leaseHandlers(consumeService)::deadLetter);
     }
 
     static LeaderRpcHandler pullMessage(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(PullMessageRequest.parser(), pulls(consumeService)::pull);
+        return LeaderRpcHandler.withRequestParser(PullMessageRequest.parser(), pullHandlers(consumeService)::pull);
     }
 
     static LeaderRpcHandler updateOffset(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(UpdateOffsetRequest.parser(), pulls(consumeService)::updateOffset);
+        return LeaderRpcHandler.withRequestParser(
+                UpdateOffsetRequest.parser(), pullHandlers(consumeService)::updateOffset);
     }
 
     static LeaderRpcHandler getOffset(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(GetOffsetRequest.parser(), pulls(consumeService)::getOffset);
+        return LeaderRpcHandler.withRequestParser(GetOffsetRequest.parser(), pullHandlers(consumeService)::getOffset);
     }
 
     static LeaderRpcHandler queryOffset(ConsumeService consumeService) {
-        return LeaderRpcHandler.parsing(QueryOffsetRequest.parser(), pulls(consumeService)::queryOffset);
+        return LeaderRpcHandler.withRequestParser(
+                QueryOffsetRequest.parser(), pullHandlers(consumeService)::queryOffset);
     }
 
-    private static LeaseHandlers leases(ConsumeService consumeService) {
+    private static LeaseHandlers leaseHandlers(ConsumeService consumeService) {
         return new LeaseHandlers(
                 consumeService.leases(),
                 encoder(consumeService),
                 consumeService.dependencies().clock());
     }
 
-    private static PullHandlers pulls(ConsumeService consumeService) {
+    private static PullHandlers pullHandlers(ConsumeService consumeService) {
         return new PullHandlers(consumeService.pulls(), consumeService.offsets(), encoder(consumeService));
     }
 

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
-import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -27,13 +27,13 @@ class LostResponsesTest {
     @Test
     void responseLostWithItsConnectionIsRedeliveredAfterThirtySeconds() {
         f.publish(0, 3);
-        Sink lost = f.call("c1", push("g"));
+        Sink lost = f.call("c1", pushRequest("g"));
         assertThat(lost.ids()).hasSize(3);
         f.disconnectClient("c1");
 
         f.advanceTime(29_000);
-        Sink next = f.call("c1", push("g"));
-        assertThat(next.answered()).isFalse();
+        Sink next = f.call("c1", pushRequest("g"));
+        assertThat(next.hasResponse()).isFalse();
         f.advanceTime(2_000);
 
         assertThat(next.ids()).hasSize(3);
@@ -44,85 +44,85 @@ class LostResponsesTest {
     @Test
     void laterPollsDoNotConfirmALease() {
         f.publish(0, 3);
-        Sink lost = f.call("c1", push("g"));
+        Sink lost = f.call("c1", pushRequest("g"));
         f.publish(0, 1);
-        f.ackCode("g", f.call("c1", push("g")).handle(0));
+        f.ackCode("g", f.call("c1", pushRequest("g")).handle(0));
         f.advanceTime(80_000);
 
         f.disconnectClient("c1");
         f.advanceTime(31_000);
 
-        assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
+        assertThat(f.call("c2", pushRequest("g")).ids()).isEqualTo(lost.ids());
     }
 
     @Test
     void lostConnectionDoesNotShortenTheLeasesOfOtherConsumers() {
         f.publish(0, 1);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
 
         f.disconnectClient("c2");
         f.advanceTime(60_000);
 
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     @Test
     void leaseOlderThanNinetySecondsSurvivesALostConnectionAndAFailover() {
         f.publish(0, 3);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.advanceTime(96_000);
 
         f.disconnectClient("c1");
         f.restart();
         f.advanceTime(60_000);
 
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void alteringTheTopicDoesNotResetTheAgeOfALease(boolean consumerPollsAgain) {
         f.publish(0, 3);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.advanceTime(80_000);
         f.alterTopic();
         if (consumerPollsAgain) {
-            f.call("c1", push("g"));
+            f.call("c1", pushRequest("g"));
         }
         f.advanceTime(16_000);
 
         f.restart();
         f.advanceTime(60_000);
 
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     @Test
     void recentLeaseIsStillShortenedAfterTheTopicWasAltered() {
         f.publish(0, 3);
-        Sink lost = f.call("c1", push("g"));
+        Sink lost = f.call("c1", pushRequest("g"));
         f.alterTopic();
         f.advanceTime(60_000);
 
         f.disconnectClient("c1");
         f.advanceTime(31_000);
 
-        assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
+        assertThat(f.call("c2", pushRequest("g")).ids()).isEqualTo(lost.ids());
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 600})
     void responseLostWithItsLeaderIsRedeliveredThirtySecondsAfterTheElection(int secondsWithoutLeader) {
         f.publish(0, 1);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.advanceTime(100);
         f.assertTermEndFreesMemory();
         f.advanceTime(secondsWithoutLeader * 1_000L);
 
         f.restart();
         f.advanceTime(29_000);
-        Sink next = f.call("c2", push("g"));
-        assertThat(next.answered()).isFalse();
+        Sink next = f.call("c2", pushRequest("g"));
+        assertThat(next.hasResponse()).isFalse();
         f.advanceTime(2_000);
 
         assertThat(next.attempt(0)).isEqualTo(1);
@@ -131,7 +131,7 @@ class LostResponsesTest {
     @Test
     void oldDisconnectAtAFollowerShortensNoLeaseAfterItBecomesLeader() {
         f.publish(0, 1);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.advanceTime(100);
         f.assertTermEndFreesMemory();
         f.disconnectClient("c1");
@@ -139,13 +139,13 @@ class LostResponsesTest {
 
         f.changeLeader();
 
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     @Test
     void repeatedFailoversDoNotExtendAShortenedLease() {
         f.publish(0, 1);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.disconnectClient("c1");
         for (int failovers = 0; failovers < 3; failovers++) {
             f.advanceTime(10_500);
@@ -153,24 +153,24 @@ class LostResponsesTest {
             f.ackCode("g", "opens the subscription");
         }
 
-        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-0");
     }
 
     @Test
     void nackedMessageKeepsItsDelayAfterADisconnect() {
         f.publish(0, 1);
-        Sink had = f.call("c1", push("g"));
+        Sink had = f.call("c1", pushRequest("g"));
         f.changeInvisibility("g", had.handle(0), 3600);
         f.disconnectClient("c1");
         f.advanceTime(60_000);
 
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     @Test
     void consumerCanAckAfterItsConnectionBreaks() {
         f.publish(0, 1);
-        Sink had = f.call("c1", push("g"));
+        Sink had = f.call("c1", pushRequest("g"));
         f.disconnectClient("c1");
         f.advanceTime(20_000);
 
@@ -181,25 +181,25 @@ class LostResponsesTest {
     void newLeaderCountsNoAttemptForPossiblyLostDeliveries() {
         f.attemptsLimited = true;
         f.publish(0, 1);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.disconnectClient("c1");
         f.advanceTime(10_000);
 
         f.restart();
-        f.call("c2", push("g"));
+        f.call("c2", pushRequest("g"));
         f.advanceTime(22_000);
 
-        assertThat(f.call("c3", push("g")).attempt(0)).isEqualTo(1);
+        assertThat(f.call("c3", pushRequest("g")).attempt(0)).isEqualTo(1);
     }
 
     /** Though it looks like one that never arrived. */
     @Test
     void messageThatCrashesEveryConsumerUsesOneAttemptPerCrash() {
         f.publish(0, 1);
-        assertThat(endsWithItsAnswer("c1").attempt(0)).isEqualTo(1);
-        assertThat(endsWithItsAnswer("c2").attempt(0)).isEqualTo(2);
+        assertThat(receiveThenCrashClient("c1").attempt(0)).isEqualTo(1);
+        assertThat(receiveThenCrashClient("c2").attempt(0)).isEqualTo(2);
 
-        assertThat(f.call("c3", push("g")).attempt(0)).isEqualTo(3);
+        assertThat(f.call("c3", pushRequest("g")).attempt(0)).isEqualTo(3);
     }
 
     /** Our own push consumer has several receives at a time, and repeats each until it is answered. */
@@ -224,17 +224,17 @@ class LostResponsesTest {
         f.publish(0, 4, ByteString.copyFrom(new byte[40_000]));
         assertThat(f.call(argosyCaller(), receive(0, "a")).ids()).hasSize(4);
         long mostBytes = (64 << 20) - 100_000;
-        assertThat(f.responseBytes.tryReserve(mostBytes)).isTrue();
+        assertThat(f.responseBudget.tryReserve(mostBytes)).isTrue();
         Sink part = f.call(argosyCaller(), receive(0, "a"));
         assertThat(part.ids()).hasSizeBetween(1, 3);
-        f.responseBytes.release(mostBytes);
+        f.responseBudget.release(mostBytes);
         for (int i = 0; i < part.ids().size(); i++) {
             f.ackCode("g", part.handle(i));
         }
 
         f.call(argosyCaller(), receive(0, "b"));
         f.advanceTime(29_500);
-        Sink rest = f.call("c2", push("g"));
+        Sink rest = f.call("c2", pushRequest("g"));
         f.advanceTime(2_000);
 
         assertThat(rest.ids()).hasSize(4 - part.ids().size()).doesNotContainAnyElementsOf(part.ids());
@@ -246,7 +246,7 @@ class LostResponsesTest {
     }
 
     private static ReceiveMessageRequest.Builder receive(int number, String attemptId) {
-        ReceiveMessageRequest.Builder request = push("g").setAttemptId(attemptId);
+        ReceiveMessageRequest.Builder request = pushRequest("g").setAttemptId(attemptId);
         request.getMessageQueueBuilder().setId(number);
         return request;
     }
@@ -262,7 +262,7 @@ class LostResponsesTest {
         int attempts = 0;
         for (int response = 0, asked = 0; response < 100; response++) {
             Sink sink = f.call("c1", receive(0, "a" + asked).setBatchSize(10));
-            while (!sink.answered()) {
+            while (!sink.hasResponse()) {
                 f.advanceTime(1_000);
             }
             if (sink.receiveCode() != Code.OK) {
@@ -291,8 +291,8 @@ class LostResponsesTest {
         f.publish(0, 1, "large");
         List<Integer> attempts = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
-            Sink sink = f.call("c1", tagged("a0"));
-            while (!sink.answered()) {
+            Sink sink = f.call("c1", tagFilteredRequest("a0"));
+            while (!sink.hasResponse()) {
                 f.advanceTime(1_000);
             }
             if (sink.receiveCode() == Code.OK && sink.ids().contains("M0-0")) {
@@ -309,10 +309,10 @@ class LostResponsesTest {
         f.disconnectClient("c1");
         f.expireClient("c1");
         f.advanceTime(60_000);
-        assertThat(f.call("c2", tagged("b0")).ids()).contains("M0-0");
+        assertThat(f.call("c2", tagFilteredRequest("b0")).ids()).contains("M0-0");
     }
 
-    private static ReceiveMessageRequest.Builder tagged(String attemptId) {
+    private static ReceiveMessageRequest.Builder tagFilteredRequest(String attemptId) {
         return receive(0, attemptId)
                 .setFilterExpression(
                         FilterExpression.newBuilder().setType(FilterType.TAG).setExpression("large || small"));
@@ -336,11 +336,11 @@ class LostResponsesTest {
     @Test
     void consumerCrashCountsNoAttemptForANackedMessage() {
         f.publish(0, 2);
-        Sink had = f.call("c", push("g"));
+        Sink had = f.call("c", pushRequest("g"));
         f.changeInvisibility("g", had.handle(0), 3600);
         f.expireClient("c");
         f.advanceTime(2_000);
-        Sink next = f.call("c2", push("g"));
+        Sink next = f.call("c2", pushRequest("g"));
 
         assertThat(next.ids()).containsExactly("M0-1");
         assertThat(next.attempt(0)).isEqualTo(2);
@@ -349,15 +349,15 @@ class LostResponsesTest {
     @Test
     void firstCrashWithSeveralMessagesInFlightCountsNoAttempt() {
         f.publish(0, 2);
-        endsWithItsAnswer("c1");
-        Sink next = f.call("c2", push("g"));
+        receiveThenCrashClient("c1");
+        Sink next = f.call("c2", pushRequest("g"));
 
         assertThat(next.ids()).hasSize(2);
         assertThat(next.attempt(0)).isEqualTo(1);
     }
 
-    private Sink endsWithItsAnswer(String client) {
-        Sink had = f.call(client, push("g"));
+    private Sink receiveThenCrashClient(String client) {
+        Sink had = f.call(client, pushRequest("g"));
         f.disconnectClient(client);
         f.expireClient(client);
         f.advanceTime(2_000);

@@ -47,7 +47,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
                 new CreateTopic(1, "orders", queues, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
     }
 
-    private void alter(int queues, TopicType type, TopicPermission permission) {
+    private void alterTopic(int queues, TopicType type, TopicPermission permission) {
         var settings = TestSettings.topic(
                 Optional.of(type), Optional.of(permission), queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues));
         leader.commit(new ConfigureTopic(1, "orders", settings));
@@ -92,7 +92,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         assertThat(acknowledge(first)).isEqualTo(Code.OK);
         failOver();
         Sink next = receive(true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
 
         assertThat(acknowledge(redelivered.messages().get(0))).isEqualTo(Code.OK);
         assertThat(bodies(next)).containsExactly("a2");
@@ -147,14 +147,14 @@ class MessageOrderTest extends ConsumerGroupFixture {
         Sink second = receive(true);
 
         assertThat(bodies(first)).containsExactly("a1", "b1");
-        assertThat(second.answered()).isFalse();
+        assertThat(second.hasResponse()).isFalse();
         assertThat(ack(first.messages().get(0))).isEqualTo(Code.OK);
         assertThat(bodies(second)).containsExactly("a2");
     }
 
     @Test
     void failingMessageBlocksOnlyItsMessageGroup() {
-        attempts(2, 60);
+        setRetryPolicy(2, 60);
         createTopic(1);
         send("a", 1);
         Message failing = receive(true).messages().get(0);
@@ -164,7 +164,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
 
         assertThat(bodies(receive(true))).containsExactly("b1");
         advanceTime(30);
-        assertThat(receive(true).answered()).isFalse();
+        assertThat(receive(true).hasResponse()).isFalse();
         advanceTime(31);
         Sink again = receive(true);
         assertThat(bodies(again)).containsExactly("a1");
@@ -186,7 +186,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
 
         failOver();
         Sink other = receive(true);
-        assertThat(other.answered()).isFalse();
+        assertThat(other.hasResponse()).isFalse();
         assertThat(ack(had)).isEqualTo(Code.OK);
 
         assertThat(bodies(other)).containsExactly("a2");
@@ -196,7 +196,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
     @ValueSource(ints = {1, 2})
     void messageGroupContinuesAfterRetentionDeletedItsMessageInFlight(int attempts) {
         createTopic(1);
-        attempts(attempts, 1);
+        setRetryPolicy(attempts, 1);
         send("a", 1);
         long upToIndex = leader.raft.entries().size();
         send("a", 1);
@@ -204,7 +204,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         leader.commit(new TrimLog(loop.millis(), upToIndex));
         assertThat(leader.queues.minOffset(1, 0)).isEqualTo(1);
         Sink next = receive(true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
 
         assertThat(nack(first, 1, "grpc-java")).isEqualTo(Code.OK);
         advanceTime(3);
@@ -213,7 +213,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void groupsStayInTheirQueuesWhenQueuesAreAdded() {
+    void messageGroupsStayInTheirQueuesWhenQueuesAreAdded() {
         createTopic(2);
         for (int i = 0; i < 20; i++) {
             send("group" + i, 1);
@@ -223,7 +223,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
             before[queueId] = leader.queues.maxOffset(1, queueId);
         }
         Sink waiting = receive(false);
-        alter(8, TopicType.FIFO, TopicPermission.READ_WRITE);
+        alterTopic(8, TopicType.FIFO, TopicPermission.READ_WRITE);
         assertThat(waiting.messages()).isNotEmpty();
         for (int i = 0; i < 20; i++) {
             send("group" + i, 1);
@@ -234,7 +234,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
             assertThat(leader.queues.maxOffset(1, queueId)).isEqualTo(2 * before[queueId]);
         }
         failOver();
-        assertThat(leader.topics.topic("orders").orElseThrow().fifoQueues()).isEqualTo(2);
+        assertThat(leader.topics.topic("orders").orElseThrow().fifoQueueCount()).isEqualTo(2);
         assertThat(leader.queues.maxOffset(1, 7)).isZero();
     }
 
@@ -242,13 +242,13 @@ class MessageOrderTest extends ConsumerGroupFixture {
     void messageTypeMustMatchTheTopicType() {
         createTopic(1);
         assertThat(send("").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
-        alter(0, TopicType.NORMAL, TopicPermission.READ_WRITE);
+        alterTopic(0, TopicType.NORMAL, TopicPermission.READ_WRITE);
         assertThat(send("a").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
         assertOk(send("").getStatus());
-        alter(0, TopicType.NORMAL, TopicPermission.READ);
+        alterTopic(0, TopicType.NORMAL, TopicPermission.READ);
         assertThat(send("").getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
         assertThat(bodies(receive(false))).hasSize(1);
-        alter(0, TopicType.NORMAL, TopicPermission.WRITE);
+        alterTopic(0, TopicType.NORMAL, TopicPermission.WRITE);
         assertThat(receive(false).receiveCode()).isEqualTo(Code.FORBIDDEN);
     }
 
@@ -264,11 +264,11 @@ class MessageOrderTest extends ConsumerGroupFixture {
     void orderHoldsUnderRandomOperations(int seed) {
         Random random = new Random(seed);
         createTopic(1 + random.nextInt(3));
-        attempts(1000, 3);
+        setRetryPolicy(1000, 3);
         List<List<Message>> inHands = new ArrayList<>();
         List<Sink> waiting = new ArrayList<>();
         Map<String, Integer> done = new HashMap<>();
-        for (int step = 0; step < 600 || done.values().stream().mapToInt(n -> n).sum() < total(); step++) {
+        for (int step = 0; step < 600 || done.values().stream().mapToInt(n -> n).sum() < totalSentCount(); step++) {
             assertThat(step).isLessThan(6000);
             int roll = random.nextInt(100);
             if (roll < 25 && step < 600) {
@@ -287,7 +287,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
                 if (sink.completed && sink.receiveCode() == Code.OK) {
                     inHands.add(new ArrayList<>(sink.messages()));
                 }
-                if (sink.answered()) {
+                if (sink.hasResponse()) {
                     waiting.remove(sink);
                 }
             }
@@ -296,7 +296,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         assertThat(done).isEqualTo(sentCountByGroup);
     }
 
-    private int total() {
+    private int totalSentCount() {
         return sentCountByGroup.values().stream().mapToInt(n -> n).sum();
     }
 

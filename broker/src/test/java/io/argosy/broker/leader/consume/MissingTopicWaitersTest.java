@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
@@ -19,8 +19,8 @@ class MissingTopicWaitersTest {
 
     @Test
     void receiveLongPollsUntilTheTopicExists() {
-        Sink waiting = f.call("c1", receive("g"));
-        assertThat(waiting.answered()).isFalse();
+        Sink waiting = f.call("c1", receiveRequest("g"));
+        assertThat(waiting.hasResponse()).isFalse();
 
         f.createTopic();
         f.publish(0, 1);
@@ -30,7 +30,7 @@ class MissingTopicWaitersTest {
 
     @Test
     void pollTimeoutReportsTheMissingTopic() {
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
 
         f.advanceTime(5100);
 
@@ -40,7 +40,7 @@ class MissingTopicWaitersTest {
 
     @Test
     void waitingForTheTopicIsPartOfThePollingTime() {
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
         f.advanceTime(3000);
         f.createTopic();
 
@@ -51,29 +51,29 @@ class MissingTopicWaitersTest {
 
     @Test
     void cancellingAfterTheWaitHasEndedChangesNothing() {
-        Sink tired = f.call("c1", receive("g"));
+        Sink tired = f.call("c1", receiveRequest("g"));
         f.advanceTime(5100);
         tired.cancel();
         f.loop.runUntilIdle();
 
-        Sink served = f.call("c1", receive("g"));
+        Sink served = f.call("c1", receiveRequest("g"));
         f.createTopic();
         served.cancel();
         f.loop.runUntilIdle();
 
-        assertThat(f.call("c2", receive("g")).answered()).isFalse();
+        assertThat(f.call("c2", receiveRequest("g")).hasResponse()).isFalse();
     }
 
     @Test
     void cancelledWaiterGetsNoResponseAndUsesNoCapacity() {
         ConsumingFixture small = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 1, true));
         small.deleteTopic();
-        small.call("c1", receive("g")).cancel();
+        small.call("c1", receiveRequest("g")).cancel();
         small.loop.runUntilIdle();
 
-        Sink next = small.call("c2", receive("g"));
+        Sink next = small.call("c2", receiveRequest("g"));
 
-        assertThat(next.answered()).isFalse();
-        assertThat(small.call("c3", receive("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(next.hasResponse()).isFalse();
+        assertThat(small.call("c3", receiveRequest("g")).receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 }

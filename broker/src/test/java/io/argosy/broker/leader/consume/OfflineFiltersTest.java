@@ -53,39 +53,39 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     }
 
     private Sink receive(String client, String tags) {
-        var request = ConsumingFixture.receive("g")
+        var request = ConsumingFixture.receiveRequest("g")
                 .setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
         return receiveFrom("orders", client(client, "grpc-java"), request);
     }
 
-    private static Optional<Set<MessageFilter>> tags(String... expressions) {
+    private static Optional<Set<MessageFilter>> tagFilters(String... expressions) {
         return Optional.of(Set.copyOf(
                 List.of(expressions).stream().map(MessageFilter::ofTags).toList()));
     }
 
     private Sink awaitReceive(String client, String tags) {
         Sink sink = receive(client, tags);
-        for (int i = 0; i < 5 && !sink.answered(); i++) {
+        for (int i = 0; i < 5 && !sink.hasResponse(); i++) {
             advanceTime(1);
         }
         return sink;
     }
 
     /** One consumer wants a, another one wants b, and leaves. */
-    private void consumerOfBLeaves() {
-        filters = tags("a", "b");
+    private void subscribeBothThenDisconnectTagB() {
+        filters = tagFilters("a", "b");
         send("b1", "b", "");
         acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
-        goneListeners.forEach(listener -> listener.accept("cb"));
-        filters = tags("a");
+        clientGoneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tagFilters("a");
         advanceTime(4);
     }
 
     @Test
     void matchingMessagesWaitForAConsumerThatIsAbsentForAnHour() {
         createTopic(TopicType.NORMAL);
-        consumerOfBLeaves();
+        subscribeBothThenDisconnectTagB();
         send("b2", "b", "");
         send("a1", "a", "");
         send("c1", "c", "");
@@ -101,14 +101,14 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         assertThat(lag())
                 .as("a1 is not acknowledged, and no filter ever wanted c1")
                 .isEqualTo(2);
-        filters = tags("a", "b");
+        filters = tagFilters("a", "b");
         assertThat(awaitReceive("cb2", "b").ids()).containsExactly("b2");
     }
 
     @Test
     void operatorsCanListAndDropOfflineFilterBacklogs() {
         createTopic(TopicType.NORMAL);
-        consumerOfBLeaves();
+        subscribeBothThenDisconnectTagB();
         long leftMillis = loop.millis();
         for (int i = 0; i < 3000; i++) {
             send("b" + (i + 2), "b", "");
@@ -135,13 +135,13 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     @Test
     void offlineTimeCountsFromLastUseAndADroppedFilterDoesNotReappear() {
         createTopic(TopicType.NORMAL);
-        filters = tags("a", "b");
+        filters = tagFilters("a", "b");
         send("b1", "b", "");
         acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
         long leftMillis = loop.millis();
-        goneListeners.forEach(listener -> listener.accept("cb"));
-        filters = tags("a");
+        clientGoneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tagFilters("a");
         advanceTime(3000);
         send("b2", "b", "");
         receive("ca", "a");
@@ -170,14 +170,14 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     void filterIsListedAsOfflineOnlyOnceSubscriptionsAreKnown() {
         createTopic(TopicType.NORMAL);
         TopicView orders = topicView("orders", 1, 1, Duration.ofDays(3));
-        filters = tags("a", "b");
+        filters = tagFilters("a", "b");
         send("b1", "b", "");
         acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
         assertThat(consumeService.countOfflineFilters("g", orders)).isZero();
 
-        goneListeners.forEach(listener -> listener.accept("cb"));
-        filters = tags("a");
+        clientGoneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tagFilters("a");
         send("b2", "b", "");
         receive("ca", "a");
         advanceTime(4);
@@ -190,7 +190,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     @Test
     void filterAppliesForADayAfterItsLastConsumerLeft() {
         createTopic(TopicType.NORMAL);
-        consumerOfBLeaves();
+        subscribeBothThenDisconnectTagB();
         send("b2", "b", "");
         for (int hours = 0; hours < 24; hours++) {
             receive("ca", "a");
@@ -203,7 +203,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         advanceTime(4);
 
         assertThat(lag()).isZero();
-        assertThat(leader.progress.retainedFilters("g", 1))
+        assertThat(leader.groupTable.retainedFilters("g", 1))
                 .extracting(RetainedFilter::expression)
                 .containsExactly("a");
     }
@@ -211,7 +211,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     @Test
     void pointInTimeRestoreKeepsMessagesForTheLastConsumerToReconnect() {
         createTopic(TopicType.NORMAL);
-        consumerOfBLeaves();
+        subscribeBothThenDisconnectTagB();
         send("b2", "b", "");
         receive("ca", "a");
         advanceTime(60);
@@ -224,19 +224,19 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         receive("ca", "a");
         advanceTime(60);
 
-        filters = tags("a", "b");
+        filters = tagFilters("a", "b");
         assertThat(awaitReceive("cb2", "b").ids()).containsExactly("b2");
     }
 
     @Test
     void unfilteredSubscriptionIsRetainedToo() {
         createTopic(TopicType.NORMAL);
-        filters = tags("*");
+        filters = tagFilters("*");
         send("m1", "b", "");
         acknowledge(awaitReceive("all", "*").messages().get(0));
         advanceTime(1);
-        assertThat(leader.progress.retainedFilters("g", 1)).isEmpty();
-        filters = tags("a");
+        assertThat(leader.groupTable.retainedFilters("g", 1)).isEmpty();
+        filters = tagFilters("a");
         failOver();
 
         send("m2", "b", "");
@@ -251,7 +251,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     @Test
     void messageForAnAbsentConsumerBlocksNoMessageGroupAndIsDeliveredWhenItReturns() {
         createTopic(TopicType.FIFO);
-        filters = tags("a", "b");
+        filters = tagFilters("a", "b");
         send("b1", "b", "k");
         acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
@@ -259,12 +259,12 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("a1", "a", "k");
         Sink early = receive("ca", "a");
         advanceTime(4);
-        assertThat(early.answered())
+        assertThat(early.hasResponse())
                 .as("the consumer of b is there, and comes first")
                 .isFalse();
 
-        goneListeners.forEach(listener -> listener.accept("cb"));
-        filters = tags("a");
+        clientGoneListeners.forEach(listener -> listener.accept("cb"));
+        filters = tagFilters("a");
         Sink first = awaitReceive("ca", "a");
 
         assertThat(first.ids()).containsExactly("a1");
@@ -292,7 +292,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         createTopic(TopicType.FIFO);
         List<String> all = List.of("a", "b", "a || b");
         Set<String> there = new TreeSet<>(all);
-        filters = tags("a", "b", "a || b");
+        filters = tagFilters("a", "b", "a || b");
         all.forEach(each -> receive(each, each));
         advanceTime(6);
         Map<String, List<Integer>> expected = new TreeMap<>();
@@ -312,17 +312,17 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
             } else if (roll < 95) {
                 String one = all.get(random.nextInt(3));
                 if (there.remove(one)) {
-                    goneListeners.forEach(listener -> listener.accept(one));
+                    clientGoneListeners.forEach(listener -> listener.accept(one));
                 } else {
                     there.add(one);
                 }
-                filters = tags(there.toArray(String[]::new));
+                filters = tagFilters(there.toArray(String[]::new));
                 advanceTime(random.nextInt(3) == 0 ? 3000 : 3);
             } else {
                 failOver();
             }
         }
-        filters = tags("a || b");
+        filters = tagFilters("a || b");
         for (int i = 0; i < 30; i++) {
             consumeMatching("a || b", got);
         }
@@ -344,15 +344,15 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
     @Test
     void messagesOnlyForAbsentConsumersAreSkippedWhileAnOlderReplicaMayReadTheLog() {
-        filtersKept = false;
+        filterPersistenceEnabled = false;
         createTopic(TopicType.NORMAL);
-        consumerOfBLeaves();
+        subscribeBothThenDisconnectTagB();
         send("b2", "b", "");
         receive("ca", "a");
         advanceTime(4);
 
         assertThat(lag()).isZero();
-        assertThat(leader.progress.retainedFilters("g", 1)).isEmpty();
+        assertThat(leader.groupTable.retainedFilters("g", 1)).isEmpty();
     }
 
     @Test
@@ -361,9 +361,9 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("m1", "b", "k");
         send("m2", "a", "k");
         Sink waiting = receive("c1", "a");
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
 
-        filters = tags("a");
+        filters = tagFilters("a");
         advanceTime(4);
 
         assertThat(waiting.ids()).containsExactly("m2");
@@ -377,7 +377,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         advanceTime(1);
         assertThat(lag()).isEqualTo(1);
 
-        filters = tags("a");
+        filters = tagFilters("a");
         advanceTime(4);
 
         assertThat(lag()).isZero();

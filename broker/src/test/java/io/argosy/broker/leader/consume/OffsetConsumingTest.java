@@ -46,10 +46,10 @@ class OffsetConsumingTest {
                 .addField(1000, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build());
 
-        private final ByteString marker;
+        private final ByteString requestSuffix;
 
         Protocol(UnknownFieldSet fields) {
-            marker = fields.toByteString();
+            requestSuffix = fields.toByteString();
         }
     }
 
@@ -57,7 +57,7 @@ class OffsetConsumingTest {
 
     private Sink call(Protocol protocol, LeaderRpcHandler handler, ClientRpcMethod method, MessageLite request) {
         Sink sink = new Sink(method, ByteString.EMPTY);
-        handler.handle(leader.client("c"), request.toByteString().concat(protocol.marker), sink);
+        handler.handle(leader.client("c"), request.toByteString().concat(protocol.requestSuffix), sink);
         leader.loop.runUntilIdle();
         return sink;
     }
@@ -101,7 +101,7 @@ class OffsetConsumingTest {
         return response.getStatus().getCode() == Code.OK ? OptionalLong.of(response.getOffset()) : OptionalLong.empty();
     }
 
-    private void configure(Optional<StartPosition> start, Optional<Pause> pause) {
+    private void configureGroup(Optional<StartPosition> start, Optional<Pause> pause) {
         ConsumerGroupSettings settings = new ConsumerGroupSettings(Optional.empty(), Optional.empty(), start, pause);
         leader.consumeService
                 .dependencies()
@@ -112,12 +112,12 @@ class OffsetConsumingTest {
         leader.loop.runUntilIdle();
     }
 
-    private void startAt(StartPosition start) {
-        configure(Optional.of(start), Optional.empty());
+    private void setStartPosition(StartPosition start) {
+        configureGroup(Optional.of(start), Optional.empty());
     }
 
     /** The consumer has read 4 messages of a deleted topic. */
-    private void recreateWhileReading(Protocol protocol, int newMessages) {
+    private void recreateTopicWhileReading(Protocol protocol, int newMessages) {
         leader.publish(0, 4);
         assertThat(nextOffset(pull(protocol, 0))).isEqualTo(4);
         leader.recreateTopic();
@@ -127,7 +127,7 @@ class OffsetConsumingTest {
     @ParameterizedTest
     @EnumSource
     void staleOffsetIsResetToTheStartOfARecreatedTopic(Protocol protocol) {
-        recreateWhileReading(protocol, 6);
+        recreateTopicWhileReading(protocol, 6);
 
         Sink stale = pull(protocol, 4);
 
@@ -142,14 +142,14 @@ class OffsetConsumingTest {
     @ParameterizedTest
     @EnumSource
     void offsetBeyondTheEndOfARecreatedTopicIsResetToItsStart(Protocol protocol) {
-        recreateWhileReading(protocol, 2);
+        recreateTopicWhileReading(protocol, 2);
 
         assertThat(nextOffset(pull(protocol, 4))).isZero();
     }
 
     @Test
     void consumerThatChoosesAnotherOffsetInTheNewTopicKeepsIt() {
-        recreateWhileReading(Protocol.PULL, 6);
+        recreateTopicWhileReading(Protocol.PULL, 6);
 
         assertThat(pull(Protocol.PULL, 5).pullStatus().getCode()).isEqualTo(Code.OK);
     }
@@ -157,8 +157,8 @@ class OffsetConsumingTest {
     @ParameterizedTest
     @EnumSource
     void commitForTheDeletedTopicSkipsNothingEvenInAGroupThatStartsAtTheEnd(Protocol protocol) {
-        startAt(StartPosition.LATEST);
-        recreateWhileReading(protocol, 6);
+        setStartPosition(StartPosition.LATEST);
+        recreateTopicWhileReading(protocol, 6);
 
         commit(protocol, 0, 4);
 
@@ -180,7 +180,7 @@ class OffsetConsumingTest {
 
     @Test
     void secondMemberChoosesItsStartOffsetInANewlySubscribedTopic() {
-        configure(Optional.empty(), Optional.empty());
+        configureGroup(Optional.empty(), Optional.empty());
         leader.firstStoredMillis = leader.loop.millis() + 1000;
         for (int queueId : new int[] {0, 2}) {
             leader.publish(queueId, 5);
@@ -195,7 +195,7 @@ class OffsetConsumingTest {
 
     @Test
     void staleRemotingCommitHasNoEffectUntilTheConsumerReachesThatOffset() {
-        recreateWhileReading(Protocol.REMOTING, 2);
+        recreateTopicWhileReading(Protocol.REMOTING, 2);
         pull(Protocol.REMOTING, 0);
         commit(Protocol.REMOTING, 0, 1);
 
@@ -226,7 +226,7 @@ class OffsetConsumingTest {
         commit(Protocol.REMOTING, 0, 0);
         assertThat(committedOffset(Protocol.REMOTING, 2)).isEmpty();
 
-        startAt(StartPosition.EARLIEST);
+        setStartPosition(StartPosition.EARLIEST);
 
         assertThat(committedOffset(Protocol.REMOTING, 2)).hasValue(3);
     }
@@ -236,7 +236,7 @@ class OffsetConsumingTest {
     void latestStartPositionIsResolvedOnceForAllQueues(Protocol protocol) {
         leader.publish(0, 4);
         leader.publish(1, 2);
-        startAt(StartPosition.LATEST);
+        setStartPosition(StartPosition.LATEST);
 
         assertThat(committedOffset(protocol, 0)).hasValue(4);
 
@@ -247,7 +247,7 @@ class OffsetConsumingTest {
 
     @Test
     void groupStartingAtLatestGetsAllMessagesOfATopicCreatedLater() {
-        startAt(StartPosition.LATEST);
+        setStartPosition(StartPosition.LATEST);
         leader.deleteTopic();
         leader.consumeService.onSubscribed("g", "topic");
         leader.createTopic();
@@ -260,7 +260,7 @@ class OffsetConsumingTest {
     @EnumSource
     void seekBeforeTheFirstReadSetsTheStart(Protocol protocol) {
         leader.publish(0, 4);
-        startAt(StartPosition.EARLIEST);
+        setStartPosition(StartPosition.EARLIEST);
 
         leader.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
         leader.loop.runUntilIdle();
@@ -284,7 +284,8 @@ class OffsetConsumingTest {
     @Test
     void lagFollowsTheCommitsOfPullConsumersThatReplacedSimpleConsumers() {
         leader.publish(0, 1);
-        String handle = leader.call("simple", ConsumingFixture.receive("g")).handle(0);
+        String handle =
+                leader.call("simple", ConsumingFixture.receiveRequest("g")).handle(0);
         leader.publish(0, 3);
         commit(Protocol.PULL, 0, 3);
         assertThat(lag()).as("while a message is in flight").isEqualTo(4);
@@ -305,7 +306,7 @@ class OffsetConsumingTest {
         if (committedBefore) {
             commit(protocol, 0, 1);
         }
-        resetTo(move, 5);
+        resetOffsetTo(move, 5);
         pull(protocol, 5);
 
         commit(protocol, 0, 3);
@@ -313,13 +314,14 @@ class OffsetConsumingTest {
         assertThat(committedOffset(Protocol.PULL, 0)).hasValue(3);
         assertThat(committedOffset(Protocol.REMOTING, 0)).hasValue(3);
         assertThat(lag()).isEqualTo(3);
-        assertThat(leader.call("push", ConsumingFixture.push("g")).ids()).containsExactly("M0-3", "M0-4", "M0-5");
+        assertThat(leader.call("push", ConsumingFixture.pushRequest("g")).ids())
+                .containsExactly("M0-3", "M0-4", "M0-5");
     }
 
     @Test
     void remotingCommitBetweenAResetAndTheCommitOfAPullConsumerApplies() {
         leader.publish(0, 6);
-        resetTo(ResetMode.SEEK, 1);
+        resetOffsetTo(ResetMode.SEEK, 1);
         commit(Protocol.PULL, 0, 5);
 
         commit(Protocol.REMOTING, 0, 3);
@@ -330,8 +332,8 @@ class OffsetConsumingTest {
     @Test
     void lowerCommitOfAPullConsumerDoesNotMoveRunningPushConsumers() {
         leader.publish(0, 6);
-        resetTo(ResetMode.SEEK, 6);
-        leader.call("push", ConsumingFixture.push("g"));
+        resetOffsetTo(ResetMode.SEEK, 6);
+        leader.call("push", ConsumingFixture.pushRequest("g"));
 
         commit(Protocol.PULL, 0, 3);
 
@@ -339,7 +341,7 @@ class OffsetConsumingTest {
         assertThat(lag()).isZero();
     }
 
-    private void resetTo(ResetMode move, long offset) {
+    private void resetOffsetTo(ResetMode move, long offset) {
         leader.consumeService.seek(
                 "g",
                 TOPIC_ID,
@@ -358,7 +360,7 @@ class OffsetConsumingTest {
     @Test
     void pausedPullConsumerGetsNoMessageAndNoError() {
         leader.publish(0, 4);
-        configure(Optional.empty(), Optional.of(new Pause(leader.loop.millis() + 2000, "")));
+        configureGroup(Optional.empty(), Optional.of(new Pause(leader.loop.millis() + 2000, "")));
 
         Sink paused = pull(Protocol.PULL, 0);
         leader.advanceTime(2000);

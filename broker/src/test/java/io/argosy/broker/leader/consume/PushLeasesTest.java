@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.leader.consume.ConsumingFixture.TOPIC_ID;
-import static io.argosy.broker.leader.consume.ConsumingFixture.push;
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
@@ -25,7 +25,7 @@ class PushLeasesTest {
     private final ConsumingFixture f = new ConsumingFixture();
 
     private static ReceiveMessageRequest.Builder renewableRequest() {
-        return LeaseRenewalTerms.setRenewalFlag(push("g"));
+        return LeaseRenewalTerms.setRenewalFlag(pushRequest("g"));
     }
 
     private Sink deliverOne(ReceiveMessageRequest.Builder request) {
@@ -36,8 +36,8 @@ class PushLeasesTest {
     /** Asserts that another consumer gets the message after that time, and not a second earlier. */
     private Sink assertRedeliveredAfter(long millis) {
         f.advanceTime(millis - 1_000);
-        Sink next = f.call("c2", push("g"));
-        assertThat(next.answered()).as("redelivered early").isFalse();
+        Sink next = f.call("c2", pushRequest("g"));
+        assertThat(next.hasResponse()).as("redelivered early").isFalse();
         f.advanceTime(1_100);
         assertThat(next.ids()).containsExactly("M0-0");
         return next;
@@ -45,8 +45,8 @@ class PushLeasesTest {
 
     @Test
     void lostResponseIsRedeliveredAtTheAcknowledgementTimeout() {
-        deliverOne(push("g"));
-        f.ackCode("g", deliverOne(push("g")).handle(0));
+        deliverOne(pushRequest("g"));
+        f.ackCode("g", deliverOne(pushRequest("g")).handle(0));
 
         assertThat(assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS).attempt(0)).isEqualTo(1);
     }
@@ -61,15 +61,15 @@ class PushLeasesTest {
 
     @Test
     void onlyPreUpgradeGroupsKeepTheThreeHourAckTimeout() {
-        f.ackTimeouts = false;
-        f.call("c1", push("g")).cancel();
+        f.ackTimeoutsEnabled = false;
+        f.call("c1", pushRequest("g")).cancel();
         f.advanceTime(100);
-        f.ackTimeouts = true;
-        f.call("c1", push("new")).cancel();
+        f.ackTimeoutsEnabled = true;
+        f.call("c1", pushRequest("new")).cancel();
         f.advanceTime(100);
         f.restart();
 
-        deliverOne(push("g"));
+        deliverOne(pushRequest("g"));
 
         assertThat(f.groupTable.ackTimeout("new", false)).isEqualTo(Duration.ofMinutes(15));
         assertThat(f.groupTable.ackTimeout("new", true)).isEqualTo(Duration.ofHours(3));
@@ -79,7 +79,7 @@ class PushLeasesTest {
     /** The next leader may be a replica that cannot renew. */
     @Test
     void belowTheFeatureLevelARenewingConsumerGetsALongLease() {
-        f.ackTimeouts = false;
+        f.ackTimeoutsEnabled = false;
         Sink got = deliverOne(renewableRequest());
 
         assertThat(f.renew("c1", got.handle(0)).getStatus().getCode()).isEqualTo(Code.UNSUPPORTED);
@@ -116,7 +116,7 @@ class PushLeasesTest {
         f.advanceTime(100);
         Sink got = deliverOne(renewableRequest());
         f.restart();
-        assertThat(f.groupTable.copyOf("g", TOPIC_ID).values())
+        assertThat(f.groupTable.copyProgress("g", TOPIC_ID).values())
                 .allMatch(queue -> queue.leases().isEmpty());
 
         assertThat(f.renew("c1", got.handle(0)).getEndedList()).isEmpty();
@@ -133,19 +133,19 @@ class PushLeasesTest {
         f.ackCode("g", got.handle(1));
         f.changeInvisibility("g", got.handle(2), 12);
         f.advanceTime(11_000);
-        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-0");
 
         List<Integer> ended = f.renew("c1", got.handle(0), got.handle(1), got.handle(2), got.handle(3), "no handle")
                 .getEndedList();
         f.advanceTime(2_000);
 
         assertThat(ended).containsExactly(0, 1, 2, 4);
-        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-2");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-2");
     }
 
     @Test
     void simpleConsumersLeaseCannotBeRenewed() {
-        Sink got = deliverOne(receive("g"));
+        Sink got = deliverOne(receiveRequest("g"));
 
         assertThat(f.renew("c1", got.handle(0)).getEndedList()).containsExactly(0);
         assertRedeliveredAfter(10_000);
@@ -153,8 +153,8 @@ class PushLeasesTest {
 
     @Test
     void renewalWithoutHandlesOrWithTooManyIsRejected() {
-        String[] tooMany =
-                Collections.nCopies(LeaseRenewalTerms.HANDLES_MAX + 1, "h").toArray(String[]::new);
+        String[] tooMany = Collections.nCopies(LeaseRenewalTerms.RECEIPT_HANDLES_MAX + 1, "h")
+                .toArray(String[]::new);
 
         assertThat(f.renew("c1").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
         assertThat(f.renew("c1", tooMany).getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
@@ -184,7 +184,7 @@ class PushLeasesTest {
 
     @Test
     void lateAcknowledgementIsAcceptedEvenAfterRedelivery() {
-        Sink first = deliverOne(push("g"));
+        Sink first = deliverOne(pushRequest("g"));
         Sink second = assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS);
 
         assertThat(f.ackCode("g", first.handle(0))).isEqualTo(Code.OK);
@@ -201,7 +201,7 @@ class PushLeasesTest {
 
         assertThat(f.ackCode("g", got.handle(0))).isEqualTo(Code.OK);
 
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     @Test
@@ -212,16 +212,16 @@ class PushLeasesTest {
         f.loop.runUntilIdle();
 
         assertThat(f.ackCode("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactly("M0-0");
     }
 
     @Test
     void lateNegativeAcknowledgementAndASimpleConsumersLateAcknowledgementAreRejected() {
         Sink pushed = deliverOne(renewableRequest());
-        Sink simple = deliverOne(receive("g"));
+        Sink simple = deliverOne(receiveRequest("g"));
         f.advanceTime(60_000);
 
-        assertThat(f.changeInvisibility("g", pushed.handle(0), 600).changeCode())
+        assertThat(f.changeInvisibility("g", pushed.handle(0), 600).changeInvisibilityCode())
                 .isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.ackCode("g", simple.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }

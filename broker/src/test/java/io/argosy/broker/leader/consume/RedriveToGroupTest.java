@@ -50,14 +50,14 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     private TopicType type = TopicType.NORMAL;
 
     /** Leaves the queue as: a, b, a (only for g), b (only for g). */
-    private void redriveTwo(TopicType topicType) {
+    private void redriveTwoDeadLetters(TopicType topicType) {
         type = topicType;
         filters = Optional.of(Set.of());
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         send("a");
         send("b");
-        attempts(1);
+        setRetryPolicy(1);
         assertThat(receive(false).messages()).hasSize(2);
         advanceTime(11);
         assertThat(deadLetters()).hasSize(2);
@@ -79,7 +79,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
 
     private Sink receive(String group, boolean push, String tags) {
         Sink sink = new Sink();
-        var request = push ? ConsumingFixture.push(group) : ConsumingFixture.receive(group);
+        var request = push ? ConsumingFixture.pushRequest(group) : ConsumingFixture.receiveRequest(group);
         request.getMessageQueueBuilder().setTopic(resource("orders"));
         request.setFilterExpression(FilterExpression.newBuilder().setExpression(tags));
         GrpcCalls.receiveMessage(consumeService)
@@ -108,7 +108,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     }
 
     private long lag(String group) {
-        return leader.progress.group(group).orElseThrow().queues().stream()
+        return leader.groupTable.group(group).orElseThrow().queues().stream()
                 .mapToLong(queue -> queue.lag())
                 .sum();
     }
@@ -135,7 +135,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @CsvSource({"NORMAL,true,*", "NORMAL,false,*", "NORMAL,true,paid", "FIFO,true,*", "FIFO,false,*", "FIFO,true,paid"})
     void onlyTheTargetGroupReceivesRedrivenMessagesAfterAFailover(TopicType topicType, boolean push, String tags) {
-        redriveTwo(topicType);
+        redriveTwoDeadLetters(topicType);
         send("c");
         failOver();
 
@@ -147,8 +147,8 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
 
     @Test
     void redrivenMessagesCauseNoLagOrDeadLettersInOtherGroups() {
-        redriveTwo(TopicType.FIFO);
-        leader.commit(new ConfigureConsumerGroup(1, "mail", TestSettings.attempts(1)));
+        redriveTwoDeadLetters(TopicType.FIFO);
+        leader.commit(new ConfigureConsumerGroup(1, "mail", TestSettings.groupWithMaxAttempts(1)));
 
         assertThat(drain("mail", true, "*")).containsExactly("a", "b");
         advanceTime(60);
@@ -163,7 +163,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
         List.of("a", "b", "c", "d", "e", "f").forEach(this::send);
-        attempts(1);
+        setRetryPolicy(1);
         assertThat(receive(false).messages()).hasSize(6);
         advanceTime(11);
         for (int polls = 0; polls < 10; polls++) {
@@ -179,7 +179,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
 
     @Test
     void redrivenMessageIsNeverDeadLetteredByAnotherGroup() {
-        redriveTwo(TopicType.FIFO);
+        redriveTwoDeadLetters(TopicType.FIFO);
         assertThat(receive("mail", true, "*").ids()).containsExactly("a");
         List<MoveResult> results = new ArrayList<>();
 
@@ -198,7 +198,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @ValueSource(strings = {"*", "paid"})
     void pullsOfOtherGroupsSkipRedrivenMessages(String tags) {
-        redriveTwo(TopicType.NORMAL);
+        redriveTwoDeadLetters(TopicType.NORMAL);
         send("c");
 
         assertThat(pull("g", 2, tags)).startsWith("a", "b");

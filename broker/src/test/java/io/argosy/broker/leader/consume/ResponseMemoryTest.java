@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -20,29 +20,29 @@ final class ResponseMemoryTest {
 
     /** Leaves so much of the memory. */
     private void leaveFreeMemory(long bytes) {
-        f.responseBytes.forceReserve(f.responseBytes.max() - f.responseBytes.usedBytes() - bytes);
+        f.responseBudget.forceReserve(f.responseBudget.capacityBytes() - f.responseBudget.usedBytes() - bytes);
     }
 
     @Test
     void memoryIsReleasedOnceTheResponseIsSent() {
         f.publish(0, 40, LARGE_BODY);
 
-        assertThat(f.call("c", receive("g")).messages()).isNotEmpty();
+        assertThat(f.call("c", receiveRequest("g")).messages()).isNotEmpty();
         assertThat(f.pull(0, 0).pullStatus().getCode()).isEqualTo(Code.OK);
-        f.call("c", receive("other").setBatchSize(1));
-        f.call("nothing", receive("g").setBatchSize(1).setLongPollingTimeout(Duration.getDefaultInstance()));
+        f.call("c", receiveRequest("other").setBatchSize(1));
+        f.call("nothing", receiveRequest("g").setBatchSize(1).setLongPollingTimeout(Duration.getDefaultInstance()));
 
-        assertThat(f.responseBytes.usedBytes()).isZero();
+        assertThat(f.responseBudget.usedBytes()).isZero();
     }
 
     @Test
     void responseBatchShrinksWithFreeMemory() {
         f.publish(0, 32, LARGE_BODY);
-        int withAll = f.call("c", receive("g1")).messages().size();
+        int withAll = f.call("c", receiveRequest("g1")).messages().size();
 
-        leaveFreeMemory(f.responseBytes.max() / 2);
+        leaveFreeMemory(f.responseBudget.capacityBytes() / 2);
 
-        assertThat(f.call("c", receive("g2")).messages())
+        assertThat(f.call("c", receiveRequest("g2")).messages())
                 .hasSizeLessThan(withAll)
                 .isNotEmpty();
     }
@@ -52,11 +52,11 @@ final class ResponseMemoryTest {
         f.publish(0, 1, LARGE_BODY);
         leaveFreeMemory(LARGE_BODY_BYTES);
 
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
         f.advanceTime(1_000);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
 
-        f.responseBytes.release(f.responseBytes.max() / 2);
+        f.responseBudget.release(f.responseBudget.capacityBytes() / 2);
         f.loop.runUntilIdle();
 
         assertThat(waiting.ids()).containsExactly("M0-0");
@@ -67,13 +67,13 @@ final class ResponseMemoryTest {
     void receiveWithoutMemoryDuringItsPollIsToldToRetryAndLeasesNothing() {
         f.publish(0, 1, LARGE_BODY);
         leaveFreeMemory(LARGE_BODY_BYTES);
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
 
         f.advanceTime(5_000);
         assertThat(waiting.receiveCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
 
-        f.responseBytes.release(f.responseBytes.usedBytes());
-        Sink next = f.call("c2", receive("g"));
+        f.responseBudget.release(f.responseBudget.usedBytes());
+        Sink next = f.call("c2", receiveRequest("g"));
         assertThat(next.ids()).containsExactly("M0-0");
         assertThat(next.attempt(0)).isEqualTo(1);
     }
@@ -82,12 +82,12 @@ final class ResponseMemoryTest {
     void smallMessagesAreDeliveredWhenLargeOnesExceedFreeMemory() {
         f.publish(0, 1, LARGE_BODY);
         f.publish(1, 1);
-        leaveFreeMemory(f.responseBytes.max() / 8);
+        leaveFreeMemory(f.responseBudget.capacityBytes() / 8);
 
-        Sink large = f.call("c1", receive("g1").setBatchSize(1));
+        Sink large = f.call("c1", receiveRequest("g1").setBatchSize(1));
         Sink small = f.pull(0, 1);
 
-        assertThat(large.answered()).isFalse();
+        assertThat(large.hasResponse()).isFalse();
         assertThat(small.pullStatus().getCode()).isEqualTo(Code.OK);
     }
 
@@ -95,29 +95,29 @@ final class ResponseMemoryTest {
     void receiveCancelledWhileWaitingForMemoryReservesNothing() {
         f.publish(0, 1, LARGE_BODY);
         leaveFreeMemory(LARGE_BODY_BYTES);
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
         waiting.cancel();
         f.loop.runUntilIdle();
 
-        f.responseBytes.release(f.responseBytes.usedBytes());
+        f.responseBudget.release(f.responseBudget.usedBytes());
         f.loop.runUntilIdle();
 
-        assertThat(f.responseBytes.usedBytes()).isZero();
-        assertThat(f.call("c2", receive("g")).ids()).containsExactly("M0-0");
+        assertThat(f.responseBudget.usedBytes()).isZero();
+        assertThat(f.call("c2", receiveRequest("g")).ids()).containsExactly("M0-0");
     }
 
     @Test
     void deposedLeaderRedirectsReceivesThatWaitForMemory() {
         f.publish(0, 1, LARGE_BODY);
         leaveFreeMemory(LARGE_BODY_BYTES);
-        Sink waiting = f.call("c1", receive("g"));
+        Sink waiting = f.call("c1", receiveRequest("g"));
 
         f.changeLeader();
-        f.responseBytes.release(f.responseBytes.usedBytes());
+        f.responseBudget.release(f.responseBudget.usedBytes());
         f.loop.runUntilIdle();
 
         assertThat(waiting.notLeader).isTrue();
-        assertThat(f.responseBytes.usedBytes()).isZero();
+        assertThat(f.responseBudget.usedBytes()).isZero();
     }
 
     @Test
@@ -126,9 +126,9 @@ final class ResponseMemoryTest {
         leaveFreeMemory(LARGE_BODY_BYTES);
         Sink waiting = f.pull(0, 0);
         Sink late = f.pull(0, 0);
-        assertThat(waiting.answered()).isFalse();
+        assertThat(waiting.hasResponse()).isFalse();
 
-        f.responseBytes.release(f.responseBytes.max() / 2);
+        f.responseBudget.release(f.responseBudget.capacityBytes() / 2);
         f.loop.runUntilIdle();
 
         assertThat(waiting.pullResponses())

@@ -1,6 +1,6 @@
 package io.argosy.broker.leader.consume;
 
-import static io.argosy.broker.leader.consume.ConsumingFixture.push;
+import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
@@ -14,13 +14,13 @@ class RevokedPermissionsTest {
 
     @Test
     void waitingReceiveIsRejectedAndTheMessageStaysAvailable() {
-        Sink waits = f.call("c1", push("g"));
+        Sink waits = f.call("c1", pushRequest("g"));
         f.permissionsRevoked = true;
         f.publish(0, 1);
 
         assertThat(waits.receiveCode()).isEqualTo(Code.FORBIDDEN);
         f.permissionsRevoked = false;
-        Sink other = f.call("c2", push("g"));
+        Sink other = f.call("c2", pushRequest("g"));
         assertThat(other.ids()).hasSize(1);
         assertThat(other.attempt(0)).isEqualTo(1);
     }
@@ -28,7 +28,7 @@ class RevokedPermissionsTest {
     @Test
     void waitingPullIsRejected() {
         Sink waits = f.pull(0, 0);
-        assertThat(waits.answered()).isFalse();
+        assertThat(waits.hasResponse()).isFalse();
         f.permissionsRevoked = true;
         f.publish(0, 1);
 

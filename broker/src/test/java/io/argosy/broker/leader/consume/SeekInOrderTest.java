@@ -50,7 +50,8 @@ class SeekInOrderTest extends ConsumerGroupFixture {
     }
 
     private Sink receive(String client, boolean push, String attemptId) {
-        var request = (push ? ConsumingFixture.push("g") : ConsumingFixture.receive("g")).setAttemptId(attemptId);
+        var request = (push ? ConsumingFixture.pushRequest("g") : ConsumingFixture.receiveRequest("g"))
+                .setAttemptId(attemptId);
         return receiveFrom("orders", client(client, "grpc-java"), request);
     }
 
@@ -62,7 +63,9 @@ class SeekInOrderTest extends ConsumerGroupFixture {
     }
 
     private QueueProgress progress() {
-        return leader.progress.copyOf(new GroupQueueKey("g", topicId, 0)).orElseThrow();
+        return leader.groupTable
+                .copyProgress(new GroupQueueKey("g", topicId, 0))
+                .orElseThrow();
     }
 
     @Test
@@ -76,11 +79,11 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
         assertThat(receive("new", true).ids()).containsExactly("b1");
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         assertThat(acknowledge(old.messages().get(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(next.ids()).containsExactly("a1");
         assertThat(next.attempt(0)).isEqualTo(1);
-        assertThat(progress().base()).isZero();
+        assertThat(progress().baseOffset()).isZero();
     }
 
     @Test
@@ -93,7 +96,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         failOver();
         advanceTime(40);
 
-        assertThat(receive("new", true).answered()).isFalse();
+        assertThat(receive("new", true).hasResponse()).isFalse();
     }
 
     @Test
@@ -106,13 +109,13 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
         assertThat(lag()).as("as if they were not there").isEqualTo(3);
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         assertThat(acknowledge(old.messages().get(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(next.ids()).containsExactly("a3");
         next = receive("new", true);
         assertThat(nack(old.messages().get(1), 1, "grpc-java")).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(next.ids()).containsExactly("b2");
-        assertThat(progress().base()).isEqualTo(3);
+        assertThat(progress().baseOffset()).isEqualTo(3);
     }
 
     @Test
@@ -125,13 +128,13 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
         assertThat(receive("new", true).ids()).containsExactly("b1");
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         acknowledge(old.messages().get(0));
         assertThat(next.ids()).containsExactly("a3");
     }
 
     @Test
-    void skipDoesNotOvertakeTheInFlightMessage() {
+    void messageAfterASkipDoesNotOvertakeTheInFlightMessage() {
         send("a1", "a2", "a3", "b1");
         Sink old = receive("old", true);
         assertThat(old.ids()).containsExactly("a1", "b1");
@@ -139,11 +142,11 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         seek(ResetMode.SKIP, 2);
 
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         assertThat(acknowledge(old.messages().get(0))).as("it is done with").isEqualTo(Code.OK);
         assertThat(next.ids()).containsExactly("a3");
         assertThat(acknowledge(old.messages().get(1))).isEqualTo(Code.OK);
-        assertThat(progress().base()).isEqualTo(2);
+        assertThat(progress().baseOffset()).isEqualTo(2);
     }
 
     @Test
@@ -155,14 +158,14 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         failOver();
 
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         acknowledge(old.messages().get(0));
         assertThat(next.ids()).containsExactly("a2");
         next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         acknowledge(old.messages().get(1));
         assertThat(next.ids()).containsExactly("b1");
-        assertThat(progress().base()).isEqualTo(1);
+        assertThat(progress().baseOffset()).isEqualTo(1);
     }
 
     @Test
@@ -171,13 +174,13 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         receive("old", true);
         seek(ResetMode.SEEK, 1);
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
 
-        goneListeners.forEach(listener -> listener.accept("old"));
+        clientGoneListeners.forEach(listener -> listener.accept("old"));
         advanceTime(2);
 
         assertThat(next.ids()).containsExactly("a2", "b1");
-        assertThat(progress().base()).isEqualTo(1);
+        assertThat(progress().baseOffset()).isEqualTo(1);
     }
 
     @Test
@@ -188,7 +191,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
         advanceTime(9);
         Sink early = receive("new", false);
-        assertThat(early.answered()).isFalse();
+        assertThat(early.hasResponse()).isFalse();
         advanceTime(2);
 
         assertThat(early.ids()).containsExactly("a2", "a3");
@@ -197,7 +200,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
     @Test
     void messageThatWaitsForARetryIsDeliveredImmediately() {
-        attempts(5, 600);
+        setRetryPolicy(5, 600);
         send("a1", "a2");
         Sink old = receive("old", true);
         assertThat(nack(old.messages().get(0), 600, "grpc-java")).isEqualTo(Code.OK);
@@ -218,7 +221,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         seek(ResetMode.SEEK, 0);
 
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         acknowledge(old.messages().get(0));
         assertThat(next.ids()).containsExactly("a1");
     }
@@ -234,7 +237,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         loop.runUntilIdle();
         advanceTime(28);
         Sink next = receive("new", true);
-        assertThat(next.answered()).isFalse();
+        assertThat(next.hasResponse()).isFalse();
         advanceTime(3);
 
         assertThat(next.ids()).containsExactly("a2");
@@ -242,7 +245,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
     @Test
     void skippedMessageIsNeverDeadLettered() {
-        attempts(1, 1);
+        setRetryPolicy(1, 1);
         send("a1", "a2");
         receive("old", false);
         seek(ResetMode.SEEK, 1);
@@ -262,14 +265,14 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         new ProgressChange.Leased(3, 1, lease).applyTo(progress);
 
         List<ProgressChange> changes =
-                new OffsetResetPlan(ResetMode.SEEK, 60_000_000, 2L << 32).changes(progress, 1_000);
+                new OffsetResetPlan(ResetMode.SEEK, 60_000_000, 2L << 32).changesForFifoQueue(progress, 1_000);
         changes.forEach(change -> change.applyTo(progress));
 
         assertThat(changes).hasSize(3);
-        assertThat(progress.base()).isEqualTo(3);
+        assertThat(progress.baseOffset()).isEqualTo(3);
         assertThat(progress.nextOffset()).isEqualTo(60_000_000);
-        assertThat(progress.ackedBytes()).isLessThan(2 << 20);
-        assertThat(new OffsetResetPlan(ResetMode.SEEK, 600_000_000, 2L << 32).changes(progress, 1_000))
+        assertThat(progress.ackedOffsetsMemoryBytes()).isLessThan(2 << 20);
+        assertThat(new OffsetResetPlan(ResetMode.SEEK, 600_000_000, 2L << 32).changesForFifoQueue(progress, 1_000))
                 .containsExactly(new ProgressChange.OffsetReset(600_000_000, 2L << 32));
     }
 }

@@ -1,8 +1,8 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.leader.consume.ConsumingFixture.TOPIC_ID;
-import static io.argosy.broker.leader.consume.ConsumingFixture.push;
-import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
+import static io.argosy.broker.leader.consume.ConsumingFixture.pushRequest;
+import static io.argosy.broker.leader.consume.ConsumingFixture.receiveRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
@@ -33,13 +33,13 @@ class SeekTest {
     void seekDoesNotAffectOtherQueues() {
         f.publish(0, 2);
         f.publish(1, 2);
-        Sink held = f.call("c1", push("g"));
+        Sink held = f.call("c1", pushRequest("g"));
         assertThat(held.ids()).hasSize(4);
         f.advanceTime(600_000);
 
         assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
 
-        assertThat(f.call("c2", push("g")).ids()).containsExactlyInAnyOrder("M0-0", "M0-1");
+        assertThat(f.call("c2", pushRequest("g")).ids()).containsExactlyInAnyOrder("M0-0", "M0-1");
         f.advanceTime(60_000);
         int other = held.ids().indexOf("M1-1");
         assertThat(f.ackCode("g", held.handle(other))).isEqualTo(Code.OK);
@@ -48,7 +48,7 @@ class SeekTest {
     @Test
     void messagesAfterTheSkipOffsetKeepTheirDeliveryState() {
         f.publish(0, 10);
-        Sink held = f.call("c1", push("g"));
+        Sink held = f.call("c1", pushRequest("g"));
         assertThat(f.ackCode("g", held.handle(8))).isEqualTo(Code.OK);
 
         List<Outcome<?>> responses = new ArrayList<>();
@@ -56,10 +56,10 @@ class SeekTest {
         f.loop.runUntilIdle();
 
         assertThat(responses).singleElement().isInstanceOf(Outcome.Done.class);
-        assertThat(f.progress(0).base()).isEqualTo(5);
+        assertThat(f.progress(0).baseOffset()).isEqualTo(5);
         assertThat(f.progress(0).isAcked(8)).isTrue();
         assertThat(f.ackCode("g", held.handle(6))).isEqualTo(Code.OK);
-        assertThat(f.call("c2", push("g")).answered()).isFalse();
+        assertThat(f.call("c2", pushRequest("g")).hasResponse()).isFalse();
     }
 
     /** The progress of a pull consumer is its committed offset, before and after a seek. */
@@ -77,15 +77,15 @@ class SeekTest {
     @Test
     void oldPositionIsNotServedWhileTheSeekWaitsForTheLog() {
         f.publish(0, 5);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
         f.advanceTime(100);
         f.raft.mode(SingleReplicaLog.Mode.BUSY);
         List<Outcome<?>> responses = new ArrayList<>();
         f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), responses::add);
         f.advanceTime(5000);
         assertThat(responses).singleElement().isInstanceOf(Outcome.Busy.class);
-        Sink next = f.call("c2", push("g"));
-        assertThat(next.answered()).isFalse();
+        Sink next = f.call("c2", pushRequest("g"));
+        assertThat(next.hasResponse()).isFalse();
 
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
         f.advanceTime(100);
@@ -96,14 +96,14 @@ class SeekTest {
     @Test
     void oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered() {
         f.publish(0, 5);
-        Sink first = f.call("c1", push("g"));
+        Sink first = f.call("c1", pushRequest("g"));
         assertThat(f.ackCode("g", first.handle(0))).isEqualTo(Code.OK);
 
         assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
 
-        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.progress(0).baseOffset()).isZero();
         assertThat(f.ackCode("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        Sink again = f.call("c1", push("g"));
+        Sink again = f.call("c1", pushRequest("g"));
         assertThat(again.ids()).hasSize(5);
         assertThat(again.attempt(0)).isEqualTo(1);
         assertThat(f.ackCode("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
@@ -116,36 +116,36 @@ class SeekTest {
     @Test
     void forwardSeekSkipsMessages() {
         f.publish(0, 5);
-        f.call("c1", push("g"));
+        f.call("c1", pushRequest("g"));
 
         assertThat(seek(4)).isInstanceOf(Outcome.Done.class);
 
-        assertThat(f.call("c1", receive("g")).ids()).containsExactly("M0-4");
-        assertThat(f.progress(0).base()).isEqualTo(4);
+        assertThat(f.call("c1", receiveRequest("g")).ids()).containsExactly("M0-4");
+        assertThat(f.progress(0).baseOffset()).isEqualTo(4);
     }
 
     /** Its replica calls again at once, as after a change of leader. */
     @Test
     void waitingConsumerIsToldToPollAgain() {
         f.publish(0, 1);
-        f.call("c1", push("g"));
-        Sink waiting = f.call("c2", push("g"));
+        f.call("c1", pushRequest("g"));
+        Sink waiting = f.call("c2", pushRequest("g"));
 
         seek(0);
 
         assertThat(waiting.notLeader).isTrue();
-        assertThat(f.call("c2", push("g")).ids()).hasSize(1);
+        assertThat(f.call("c2", pushRequest("g")).ids()).hasSize(1);
     }
 
     @Test
     void seekWithoutALeaderHasNoEffect() {
         f.publish(0, 5);
-        f.call("c1", receive("g"));
+        f.call("c1", receiveRequest("g"));
         f.advanceTime(100);
         f.raft.becomeLeader(1, false);
         f.loop.runUntilIdle();
 
         assertThat(seek(4)).isInstanceOf(Outcome.NotLeader.class);
-        assertThat(f.progress(0).base()).isZero();
+        assertThat(f.progress(0).baseOffset()).isZero();
     }
 }

@@ -14,7 +14,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
 
     @Test
     void possiblyLostResponseUsesNoAttempt() {
-        attempts(1, 1);
+        setRetryPolicy(1, 1);
         publish(1);
         receive(false);
         disconnectClient();
@@ -27,7 +27,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
 
     @Test
     void consumerExitUsesAnAttempt() {
-        attempts(1, 1);
+        setRetryPolicy(1, 1);
         publish(1);
         receive(false);
         disconnectClient();
@@ -38,7 +38,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
 
     @Test
     void responsePossiblyLostInAFailoverUsesNoAttempt() {
-        attempts(1, 1);
+        setRetryPolicy(1, 1);
         publish(1);
         receive(false);
         advanceTime(1); // Until the log knows who has it.
@@ -52,7 +52,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
 
     @Test
     void leaseExtensionConfirmsTheDelivery() {
-        attempts(1, 1);
+        setRetryPolicy(1, 1);
         publish(1);
         Sink had = receive(false);
         disconnectClient();

@@ -36,13 +36,13 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
 
     final List<UpdateConsumerProgress> entries = new ArrayList<>();
     private final MapStore store;
-    private final Deque<PendingProposal> held = new ArrayDeque<>();
-    private final Deque<CompletableFuture<Long>> heldReads = new ArrayDeque<>();
+    private final Deque<PendingProposal> pendingProposals = new ArrayDeque<>();
+    private final Deque<CompletableFuture<Long>> pendingReads = new ArrayDeque<>();
     private final List<Runnable> listeners = new ArrayList<>();
     private CommandApplier applier;
     private View view = new View(1, Optional.of(new ReplicaId(1)), true);
     private Mode mode = Mode.COMMIT;
-    private boolean holdReads;
+    private boolean readsPaused;
     private int readCount;
 
     SingleReplicaLog(MapStore store, CommandApplier applier) {
@@ -53,28 +53,28 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
     void mode(Mode now) {
         mode = now;
         if (now == Mode.COMMIT) {
-            while (!held.isEmpty()) {
-                PendingProposal next = held.pollFirst();
+            while (!pendingProposals.isEmpty()) {
+                PendingProposal next = pendingProposals.pollFirst();
                 commit(next.payload, next.listener);
             }
         } else if (now == Mode.INDETERMINATE || now == Mode.NOT_LEADER) {
-            while (!held.isEmpty()) {
-                fail(held.pollFirst().listener);
+            while (!pendingProposals.isEmpty()) {
+                failProposal(pendingProposals.pollFirst().listener);
             }
         }
     }
 
     void holdReads(boolean hold) {
-        holdReads = hold;
+        readsPaused = hold;
         if (!hold) {
-            heldReads.forEach(read -> read.complete((long) entries.size()));
-            heldReads.clear();
+            pendingReads.forEach(read -> read.complete((long) entries.size()));
+            pendingReads.clear();
         }
     }
 
     void failReads() {
-        heldReads.forEach(read -> read.completeExceptionally(new NotLeaderException("deposed")));
-        heldReads.clear();
+        pendingReads.forEach(read -> read.completeExceptionally(new NotLeaderException("deposed")));
+        pendingReads.clear();
     }
 
     int readCount() {
@@ -98,13 +98,13 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         }
         switch (mode) {
             case COMMIT -> commit(payload, listener);
-            case HOLD -> held.addLast(new PendingProposal(payload, listener));
+            case HOLD -> pendingProposals.addLast(new PendingProposal(payload, listener));
             case BUSY -> listener.accept(new ProposeResult.Busy("disk full"));
-            case NOT_LEADER, INDETERMINATE -> fail(listener);
+            case NOT_LEADER, INDETERMINATE -> failProposal(listener);
         }
     }
 
-    private void fail(Consumer<ProposeResult> listener) {
+    private void failProposal(Consumer<ProposeResult> listener) {
         listener.accept(
                 mode == Mode.INDETERMINATE
                         ? new ProposeResult.Indeterminate(view.term())
@@ -119,8 +119,8 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         long index = entries.size();
         LogEntry entry = LogEntry.of(index, view.term(), EntryType.COMMAND, payload);
         StateStore.Batch batch = store.newBatch();
-        applier.sequence(entry, entry.payload(), Command.timestampMillisOf(payload));
-        applier.index(batch);
+        applier.applyInMemory(entry, entry.payload(), Command.timestampMillisOf(payload));
+        applier.writeChanges(batch);
         store.write(batch, index);
         listener.accept(new ProposeResult.Committed(index, view.term()));
     }
@@ -129,8 +129,8 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
     public CompletableFuture<Long> readIndex() {
         readCount++;
         CompletableFuture<Long> read = new CompletableFuture<>();
-        if (holdReads) {
-            heldReads.addLast(read);
+        if (readsPaused) {
+            pendingReads.addLast(read);
         } else {
             read.complete((long) entries.size());
         }

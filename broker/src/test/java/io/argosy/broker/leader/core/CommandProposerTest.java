@@ -25,7 +25,7 @@ final class CommandProposerTest {
     private final List<Outcome<Object>> outcomes = new ArrayList<>();
 
     @BeforeEach
-    void proposeAChangeOfDataAndOneOfTheBackup() {
+    void proposeDataAndBackupCommands() {
         CommandProposer proposer = new CommandProposer(raft, state.machine()::result, fence);
         raft.pauseCommits();
         proposer.propose(new CreateTopic(1, "orders", 1, Duration.ofDays(1)), outcomes::add);

@@ -34,7 +34,7 @@ class LeaderMemoryBudgetTest {
         assertThat(memory.of(Category.HELD_MESSAGES).tryReserve(500)).isTrue();
         assertThat(memory.of(Category.SUBSCRIPTIONS).tryReserve(400)).isTrue();
         assertThat(memory.of(Category.MESSAGE_GROUPS).tryReserve(101)).isFalse();
-        assertThat(memory.of(Category.MESSAGE_GROUPS).bytes()).isZero();
+        assertThat(memory.of(Category.MESSAGE_GROUPS).categoryBytes()).isZero();
         memory.of(Category.SUBSCRIPTIONS).release(1);
         assertThat(memory.of(Category.MESSAGE_GROUPS).tryReserve(101)).isTrue();
     }

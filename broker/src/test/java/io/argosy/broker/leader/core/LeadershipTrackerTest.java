@@ -44,7 +44,7 @@ final class LeadershipTrackerTest {
     }
 
     @Test
-    void deposedLeaderStopsServingAtOnce() {
+    void deposedLeaderStopsServingImmediately() {
         leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
         leadership.onApplied(List.of(entry(10, 3)));
         leadership.onRoleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.empty()));

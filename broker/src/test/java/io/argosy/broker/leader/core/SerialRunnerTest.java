@@ -13,20 +13,20 @@ import org.junit.jupiter.api.Test;
 final class SerialRunnerTest {
 
     private final Queue<Runnable> pendingSteps = new ArrayDeque<>();
-    private final List<String> executed = new ArrayList<>();
+    private final List<String> executedSteps = new ArrayList<>();
     private final SerialRunner runner = new SerialRunner(this, () -> Optional.ofNullable(pendingSteps.poll()));
 
     @Test
     void reentrantStepFinishesBeforeTheNextStarts() {
         pendingSteps.add(() -> {
-            pendingSteps.add(() -> executed.add("second"));
+            pendingSteps.add(() -> executedSteps.add("second"));
             runner.run();
-            executed.add("first");
+            executedSteps.add("first");
         });
 
         runner.run();
 
-        assertThat(executed).containsExactly("first", "second");
+        assertThat(executedSteps).containsExactly("first", "second");
     }
 
     @Test
@@ -34,13 +34,13 @@ final class SerialRunnerTest {
         pendingSteps.add(() -> {
             throw new IllegalStateException("broken");
         });
-        pendingSteps.add(() -> executed.add("behind it"));
+        pendingSteps.add(() -> executedSteps.add("behind it"));
 
         assertThatThrownBy(runner::run).hasMessage("broken");
-        assertThat(executed).containsExactly("behind it");
+        assertThat(executedSteps).containsExactly("behind it");
 
-        pendingSteps.add(() -> executed.add("later"));
+        pendingSteps.add(() -> executedSteps.add("later"));
         runner.run();
-        assertThat(executed).containsExactly("behind it", "later");
+        assertThat(executedSteps).containsExactly("behind it", "later");
     }
 }

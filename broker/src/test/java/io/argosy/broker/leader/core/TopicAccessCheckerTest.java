@@ -34,14 +34,20 @@ class TopicAccessCheckerTest {
 
     @Test
     void eachTopicPermissionAllowsItsOperations() {
-        alter(TopicPermission.WRITE);
-        assertThat(topicAccess.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
+        setTopicPermission(TopicPermission.WRITE);
+        assertThat(topicAccess
+                        .requireAuthorizedTopic(CALLER, Use.WRITE, "orders")
+                        .name())
+                .isEqualTo("orders");
         assertThat(accessError(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(accessError(Use.READ, "orders").text())
                 .isEqualTo("topic orders gives no messages: its permission is write");
 
-        alter(TopicPermission.READ);
-        assertThat(topicAccess.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
+        setTopicPermission(TopicPermission.READ);
+        assertThat(topicAccess
+                        .requireAuthorizedTopic(CALLER, Use.READ, "orders")
+                        .name())
+                .isEqualTo("orders");
         assertThat(accessError(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
         assertThat(accessError(Use.WRITE, "orders").text())
                 .isEqualTo("topic orders takes no messages: its permission is read");
@@ -49,12 +55,14 @@ class TopicAccessCheckerTest {
 
     @Test
     void callerWithoutPermissionCannotTellAClosedTopicFromAMissingOne() {
-        alter(TopicPermission.NONE);
+        setTopicPermission(TopicPermission.NONE);
         TopicAccessChecker denying = new TopicAccessChecker(leader.topics, (caller, action, resource, name) -> false);
 
         for (Use use : Use.values()) {
-            BrokerError closed = catchThrowableOfType(BrokerError.class, () -> denying.get(CALLER, use, "orders"));
-            BrokerError missing = catchThrowableOfType(BrokerError.class, () -> denying.get(CALLER, use, "other"));
+            BrokerError closed = catchThrowableOfType(
+                    BrokerError.class, () -> denying.requireAuthorizedTopic(CALLER, use, "orders"));
+            BrokerError missing =
+                    catchThrowableOfType(BrokerError.class, () -> denying.requireAuthorizedTopic(CALLER, use, "other"));
 
             assertThat(closed.text()).isEqualTo(missing.text().replace("other", "orders"));
         }
@@ -62,24 +70,27 @@ class TopicAccessCheckerTest {
 
     @Test
     void receivedMessagesCanBeAckedWhileTheTopicIsClosed() {
-        alter(TopicPermission.NONE);
+        setTopicPermission(TopicPermission.NONE);
 
-        assertThat(topicAccess.get(CALLER, Use.SETTLE, "orders").name()).isEqualTo("orders");
+        assertThat(topicAccess
+                        .requireAuthorizedTopic(CALLER, Use.ACKNOWLEDGE, "orders")
+                        .name())
+                .isEqualTo("orders");
     }
 
     @Test
     void missingTopicCanBeCreatedIfItsNameIsValid() {
-        assertThat(topicAccess.find(CALLER, Use.WRITE, "new")).isEmpty();
+        assertThat(topicAccess.findAuthorizedTopic(CALLER, Use.WRITE, "new")).isEmpty();
         assertThat(accessError(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
         assertThat(accessError(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
         assertThat(accessError(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
     }
 
     private BrokerError accessError(Use use, String topic) {
-        return catchThrowableOfType(BrokerError.class, () -> topicAccess.get(CALLER, use, topic));
+        return catchThrowableOfType(BrokerError.class, () -> topicAccess.requireAuthorizedTopic(CALLER, use, topic));
     }
 
-    private void alter(TopicPermission permission) {
+    private void setTopicPermission(TopicPermission permission) {
         leader.commit(new ConfigureTopic(
                 1, "orders", TestSettings.topic(Optional.empty(), Optional.of(permission), OptionalInt.empty())));
     }

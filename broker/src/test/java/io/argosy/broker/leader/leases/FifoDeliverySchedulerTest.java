@@ -36,14 +36,14 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private static final int ACKNOWLEDGEMENTS_PER_STEP = LongRun.ENABLED ? 1 : 8;
 
     private LeaderMemoryBudget memory = new LeaderMemoryBudget(0);
-    private final int[] hashes = new int[MESSAGES];
+    private final int[] messageGroupHashes = new int[MESSAGES];
     private final boolean[] acked = new boolean[MESSAGES];
     /** The in-flight messages, by offset. */
     private final Map<Long, ReceiptHandle> hands = new TreeMap<>();
 
     private Random random = new Random();
     private Optional<SubscriptionDispatcher> subscription = Optional.empty();
-    private long nonce;
+    private long lastLeaseNonce;
     private long nowMillis = 1;
     private int unackedCount = MESSAGES;
     /** The unacknowledged offsets of each message group. */
@@ -80,9 +80,9 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         int groups = 1 + random.nextInt(seed % 2 == 0 ? 5 : 300);
         for (int offset = 0; offset < MESSAGES; offset++) {
             // A hash of 0 is a message without a group; some groups are rare.
-            hashes[offset] = Math.min(random.nextInt(groups + 1), random.nextInt(groups + 1));
+            messageGroupHashes[offset] = Math.min(random.nextInt(groups + 1), random.nextInt(groups + 1));
             unackedByHash
-                    .computeIfAbsent(hashes[offset], hash -> new TreeSet<>())
+                    .computeIfAbsent(messageGroupHashes[offset], hash -> new TreeSet<>())
                     .add((long) offset);
         }
         becomeLeader(new QueueProgress());
@@ -97,14 +97,14 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
                 leaseMessages();
             } else if (roll < 930) {
                 for (int i = 0; i < ACKNOWLEDGEMENTS_PER_STEP; i++) {
-                    acknowledgeOne();
+                    acknowledgeOneMessage();
                 }
             } else if (roll < 960) {
                 nowMillis += random.nextInt(LEASE_MILLIS);
                 subscription().leases.expire(nowMillis);
                 hands.values().removeIf(handle -> handle.visibleAtMillis() <= nowMillis);
             } else if (roll < 970) {
-                reserveOne();
+                reserveMessageForDeadLettering();
             } else if (roll == 970) {
                 becomeLeader(new QueueProgress(subscription().leases.progress(0).orElseThrow()));
             } else if (!pendingScans.isEmpty()) {
@@ -112,11 +112,12 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
             }
         }
 
-        assertThat(subscription().leases.progress(0).orElseThrow().base()).isEqualTo(MESSAGES);
+        assertThat(subscription().leases.progress(0).orElseThrow().baseOffset()).isEqualTo(MESSAGES);
         assertThat(leaseMessages()).isZero();
-        assertThat(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS).bytes())
+        assertThat(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS).categoryBytes())
                 .isZero();
-        assertThat(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes()).isZero();
+        assertThat(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).categoryBytes())
+                .isZero();
     }
 
     /** The message was leased when this leader took over and has expired since, so it was never counted as waiting. */
@@ -156,7 +157,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
                 "c",
                 0,
                 nowMillis + LEASE_MILLIS,
-                ++nonce,
+                ++lastLeaseNonce,
                 random.nextBoolean() ? Lease.Kind.PUSH : Lease.Kind.TIMED,
                 oneOfAGroup,
                 MessageFilter.ALL);
@@ -191,8 +192,8 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
             if (acked[(int) offset] || hands.containsKey(offset)) {
                 throw new AssertionError(offset + " came although it is acknowledged or held");
             }
-            if (hashes[(int) offset] != 0) {
-                groups.set(hashes[(int) offset]);
+            if (messageGroupHashes[(int) offset] != 0) {
+                groups.set(messageGroupHashes[(int) offset]);
                 // A predecessor in the same response has its own predecessor checked by this loop.
                 Long before = unackedInGroupOf(offset).lower(offset);
                 if (before != null && !response.contains(before)) {
@@ -202,7 +203,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         }
         if (!groups.isEmpty()) {
             for (long held : hands.keySet()) {
-                if (groups.get(hashes[(int) held])) {
+                if (groups.get(messageGroupHashes[(int) held])) {
                     throw new AssertionError(response + " came while " + held + " is held");
                 }
             }
@@ -210,7 +211,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     }
 
     private NavigableSet<Long> unackedInGroupOf(long offset) {
-        return requireNonNull(unackedByHash.get(hashes[(int) offset]));
+        return requireNonNull(unackedByHash.get(messageGroupHashes[(int) offset]));
     }
 
     private void markAcknowledged(long offset) {
@@ -219,7 +220,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         unackedCount--;
     }
 
-    private void acknowledgeOne() {
+    private void acknowledgeOneMessage() {
         if (!hands.isEmpty()) {
             ReceiptHandle handle = hands.values().stream()
                     .skip(random.nextInt(hands.size()))
@@ -233,15 +234,15 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     }
 
     /** As for a message that is about to be deleted: it goes to the dead letters, or comes back. */
-    private void reserveOne() {
+    private void reserveMessageForDeadLettering() {
         List<Long> attempted = subscription().leases.unackedOffsets(0, MESSAGES).stream()
                 .filter(offset -> !hands.containsKey(offset))
                 .toList();
         if (!attempted.isEmpty()) {
             long offset = attempted.get(random.nextInt(attempted.size()));
-            subscription().leases.reserve(0, offset, nowMillis + LEASE_MILLIS);
+            subscription().leases.leaseForDlqMove(0, offset, nowMillis + LEASE_MILLIS);
             if (random.nextBoolean()) {
-                subscription().leases.onMoved(0, offset);
+                subscription().leases.onDlqMoveCompleted(0, offset);
                 markAcknowledged(offset);
             }
         }
@@ -250,13 +251,13 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     // ---- what a subscription looks into ----
 
     @Override
-    public void scanGroups(int queueId, long from, long limit) {
+    public void scanMessageGroups(int queueId, long from, long limit) {
         SubscriptionDispatcher asking = subscription();
         pendingScans.addLast(() -> {
             List<Integer> seen = new ArrayList<>();
             long end = Math.min(limit, from + 1 + random.nextInt(1000));
             for (long offset = from; offset < end; offset++) {
-                seen.add(hashes[(int) offset]);
+                seen.add(messageGroupHashes[(int) offset]);
             }
             asking.onGroupsScanned(queueId, 0, from, seen);
         });

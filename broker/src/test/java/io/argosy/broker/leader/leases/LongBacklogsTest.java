@@ -22,44 +22,44 @@ import org.junit.jupiter.api.Test;
 class LongBacklogsTest extends SubscriptionFixture {
 
     /** The ordinary run divides the span, the backlog and the memory bounds that depend on them by this factor. */
-    private static final int SCALE = LongRun.ENABLED ? 1 : 4;
+    private static final int SCALE_DOWN_FACTOR = LongRun.ENABLED ? 1 : 4;
 
     private static final ConsumeConfig CONFIG = new ConsumeConfig(
-            ConsumeConfig.DEFAULT.offsetSpanMax() / SCALE,
+            ConsumeConfig.DEFAULT.offsetSpanMax() / SCALE_DOWN_FACTOR,
             ConsumeConfig.DEFAULT.leasesMax(),
-            ConsumeConfig.DEFAULT.parkedPerKeyMax(),
+            ConsumeConfig.DEFAULT.longPollsPerSubscriptionMax(),
             ConsumeConfig.DEFAULT.longPollsMax(),
             false);
 
     /** More than are delivered above a queue's base when memory is short. */
-    private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000 / SCALE;
+    private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000 / SCALE_DOWN_FACTOR;
 
     /** For tests whose bounds are proportional to the length of the backlog. */
-    private static final int FEWER_MESSAGES = LongRun.ENABLED ? MESSAGES : 220_000;
+    private static final int SHORT_BACKLOG_MESSAGES = LongRun.ENABLED ? MESSAGES : 220_000;
 
     private static final int MESSAGES_PER_SCAN = 65_536;
     private static final int GROUPS_PER_SCAN = 4096;
-    private static final int MATCHES_MAX = 1024;
+    private static final int MATCHES_PER_SCAN_MAX = 1024;
 
-    private static final MessageFilter RARE = MessageFilter.ofTags("rare");
-    private static final MessageFilter EVERYTHING = MessageFilter.ofTags("rare || frequent");
+    private static final MessageFilter RARE_FILTER = MessageFilter.ofTags("rare");
+    private static final MessageFilter MATCH_ALL_FILTER = MessageFilter.ofTags("rare || frequent");
 
-    private static final MessageFilter EVEN = MessageFilter.ofTags("even");
-    private static final MessageFilter ODD = MessageFilter.ofTags("odd");
+    private static final MessageFilter EVEN_FILTER = MessageFilter.ofTags("even");
+    private static final MessageFilter ODD_FILTER = MessageFilter.ofTags("odd");
 
     private LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
     private LongToIntFunction groupHash = offset -> 0;
     private SubscriptionDispatcher subscription = subscription(false);
-    private long nonce;
+    private long lastLeaseNonce;
     private int scannedCount;
     private Set<MessageFilter> offlineFilters = Set.of();
     private long firstRetainedOffset;
 
     private SubscriptionDispatcher subscription(boolean inOrder) {
-        return withBacklog(inOrder, MESSAGES);
+        return dispatcherWithBacklog(inOrder, MESSAGES);
     }
 
-    private SubscriptionDispatcher withBacklog(boolean inOrder, int messages) {
+    private SubscriptionDispatcher dispatcherWithBacklog(boolean inOrder, int messages) {
         SubscriptionDispatcher opened = subscription(inOrder, memory, CONFIG);
         opened.openQueue(0, new QueueProgress(), messages, 0);
         return opened;
@@ -73,8 +73,8 @@ class LongBacklogsTest extends SubscriptionFixture {
 
     /** Asks until something comes or no look is left that could bring something. */
     private List<ReceiptHandle> leaseMessages(String client, MessageFilter filter, int max) {
-        SubscriptionDispatcher.LeaseRequest claim =
-                new SubscriptionDispatcher.LeaseRequest(max, client, 0, 1000, ++nonce, Lease.Kind.TIMED, false, filter);
+        SubscriptionDispatcher.LeaseRequest claim = new SubscriptionDispatcher.LeaseRequest(
+                max, client, 0, 1000, ++lastLeaseNonce, Lease.Kind.TIMED, false, filter);
         LeasedBatch delivery = subscription.lease(claim);
         while (delivery.isEmpty() && !pendingScans.isEmpty()) {
             pendingScans.pollFirst().run();
@@ -102,7 +102,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     }
 
     private long baseOffset() {
-        return subscription.leases.progress(0).orElseThrow().base();
+        return subscription.leases.progress(0).orElseThrow().baseOffset();
     }
 
     @Test
@@ -146,32 +146,32 @@ class LongBacklogsTest extends SubscriptionFixture {
 
         assertThat(others).isEqualTo(MESSAGES - 1);
         assertThat(baseOffset()).isZero();
-        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(100_000 / SCALE);
+        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).categoryBytes()).isLessThan(100_000 / SCALE_DOWN_FACTOR);
         ack(stuck);
         assertThat(baseOffset()).isEqualTo(MESSAGES);
-        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).bytes()).isZero();
+        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).categoryBytes()).isZero();
     }
 
     /** One consumer wants 1 in 10,000, the other one everything, slowly. */
     @Test
     void filterMatchesInABacklogUseLittleMemory() {
         int found = 0;
-        for (List<ReceiptHandle> taken = leaseMessages("fast", RARE, 32);
+        for (List<ReceiptHandle> taken = leaseMessages("fast", RARE_FILTER, 32);
                 !taken.isEmpty();
-                taken = leaseMessages("fast", RARE, 32)) {
+                taken = leaseMessages("fast", RARE_FILTER, 32)) {
             found += taken.size();
             ack(taken);
-            ack(leaseMessages("slow", EVERYTHING, 10));
+            ack(leaseMessages("slow", MATCH_ALL_FILTER, 10));
         }
 
         assertThat(found).isEqualTo(MESSAGES / 10_000);
-        assertThat(memory.of(Category.FILTERED_MESSAGES).bytes()).isLessThan((1 << 20) / SCALE);
+        assertThat(memory.of(Category.FILTERED_MESSAGES).categoryBytes()).isLessThan((1 << 20) / SCALE_DOWN_FACTOR);
     }
 
     /** One message of "other" comes after each long run of "stuck". */
     @Test
     void oneStuckMessageGroupBlocksNoOther() {
-        long run = 1_000_000 / SCALE;
+        long run = 1_000_000 / SCALE_DOWN_FACTOR;
         groupHash = offset -> offset % run == run - 1 ? 2 : 1;
         subscription = subscription(true);
         List<ReceiptHandle> stuck = leaseMessages("slow", MessageFilter.ALL, 1);
@@ -182,7 +182,7 @@ class LongBacklogsTest extends SubscriptionFixture {
             ack(other);
         }
         assertThat(leaseMessages("c", MessageFilter.ALL, 1)).isEmpty();
-        assertThat(memory.of(Category.MESSAGE_GROUPS).bytes()).isLessThan(10_000);
+        assertThat(memory.of(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(10_000);
 
         ack(stuck);
         for (long offset = 1; offset < 100_000; ) {
@@ -193,14 +193,14 @@ class LongBacklogsTest extends SubscriptionFixture {
             }
             ack(next);
         }
-        assertThat(memory.of(Category.MESSAGE_GROUPS).bytes()).isLessThan(20_000);
+        assertThat(memory.of(Category.MESSAGE_GROUPS).categoryBytes()).isLessThan(20_000);
     }
 
     /** Each look back serves all groups that wait for it. */
     @Test
     void unblockedMessageGroupsAreScannedInBatches() {
         groupHash = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
-        subscription = withBacklog(true, FEWER_MESSAGES);
+        subscription = dispatcherWithBacklog(true, SHORT_BACKLOG_MESSAGES);
         List<ReceiptHandle> stuck = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             stuck.addAll(leaseMessages("slow", MessageFilter.ALL, 1));
@@ -216,15 +216,15 @@ class LongBacklogsTest extends SubscriptionFixture {
             next = leaseMessages("c", MessageFilter.ALL, 1024);
         }
 
-        assertThat(others).isEqualTo(FEWER_MESSAGES - stuck.size());
-        assertThat(scannedCount).isPositive().isLessThan(10 * FEWER_MESSAGES / GROUPS_PER_SCAN);
+        assertThat(others).isEqualTo(SHORT_BACKLOG_MESSAGES - stuck.size());
+        assertThat(scannedCount).isPositive().isLessThan(10 * SHORT_BACKLOG_MESSAGES / GROUPS_PER_SCAN);
     }
 
     private static boolean matches(MessageFilter filter, long offset) {
-        if (filter.equals(EVEN) || filter.equals(ODD)) {
-            return offset % 2 == (filter.equals(ODD) ? 1 : 0);
+        if (filter.equals(EVEN_FILTER) || filter.equals(ODD_FILTER)) {
+            return offset % 2 == (filter.equals(ODD_FILTER) ? 1 : 0);
         }
-        return filter.equals(EVERYTHING) || offset % 10_000 == 9_999;
+        return filter.equals(MATCH_ALL_FILTER) || offset % 10_000 == 9_999;
     }
 
     private void runScans() {
@@ -247,29 +247,29 @@ class LongBacklogsTest extends SubscriptionFixture {
     @Test
     void backlogOfAnOfflineConsumerCostsOneBitPerMessage() {
         subscription.close();
-        subscription = withBacklog(false, FEWER_MESSAGES);
-        offlineFilters = Set.of(EVEN);
+        subscription = dispatcherWithBacklog(false, SHORT_BACKLOG_MESSAGES);
+        offlineFilters = Set.of(EVEN_FILTER);
 
-        assertThat(consumeAll(ODD)).isEqualTo(FEWER_MESSAGES / 2);
+        assertThat(consumeAll(ODD_FILTER)).isEqualTo(SHORT_BACKLOG_MESSAGES / 2);
         runScans();
 
         assertThat(baseOffset()).isZero();
-        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(FEWER_MESSAGES / 6);
-        assertThat(memory.of(Category.FILTERED_MESSAGES).bytes()).isLessThan(50_000);
+        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).categoryBytes()).isLessThan(SHORT_BACKLOG_MESSAGES / 6);
+        assertThat(memory.of(Category.FILTERED_MESSAGES).categoryBytes()).isLessThan(50_000);
         offlineFilters = Set.of();
-        assertThat(consumeAll(EVEN)).isEqualTo(FEWER_MESSAGES / 2);
+        assertThat(consumeAll(EVEN_FILTER)).isEqualTo(SHORT_BACKLOG_MESSAGES / 2);
     }
 
     @Test
     void messagesForAnAbsentConsumerAreDroppedBeforeTheirMemoryBlocksOthers() {
         subscription.close();
-        memory = new LeaderMemoryBudget(300_000 / SCALE);
+        memory = new LeaderMemoryBudget(300_000 / SCALE_DOWN_FACTOR);
         subscription = subscription(false);
-        offlineFilters = Set.of(EVEN);
+        offlineFilters = Set.of(EVEN_FILTER);
 
         int worked = 0;
         for (int i = 0; i < 100 && worked < MESSAGES / 2; i++) {
-            worked += consumeAll(ODD);
+            worked += consumeAll(ODD_FILTER);
             subscription.reapplyFilters();
         }
 
@@ -277,13 +277,13 @@ class LongBacklogsTest extends SubscriptionFixture {
         assertThat(firstRetainedOffset).isPositive();
         assertThat(baseOffset()).isGreaterThanOrEqualTo(firstRetainedOffset);
         offlineFilters = Set.of();
-        assertThat(consumeAll(EVEN)).isGreaterThan(CONFIG.offsetSpanMax() / 4);
+        assertThat(consumeAll(EVEN_FILTER)).isGreaterThan(CONFIG.offsetSpanMax() / 4);
     }
 
     @Test
     void inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore() {
-        ReceiptHandle held = leaseMessages("c", EVEN, 1).get(0);
-        leaseMessages("c", ODD, 1);
+        ReceiptHandle held = leaseMessages("c", EVEN_FILTER, 1).get(0);
+        leaseMessages("c", ODD_FILTER, 1);
         subscription.reapplyFilters();
         runScans();
         subscription.reapplyFilters();
@@ -310,7 +310,7 @@ class LongBacklogsTest extends SubscriptionFixture {
             List<Long> wanted = new ArrayList<>();
             long at = matches.scanEndOffset();
             long end = Math.min(limit, at + MESSAGES_PER_SCAN);
-            while (at < end && wanted.size() < MATCHES_MAX) {
+            while (at < end && wanted.size() < MATCHES_PER_SCAN_MAX) {
                 if (matches(matches.filter, at)) {
                     wanted.add(at);
                 }
@@ -321,7 +321,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     }
 
     @Override
-    public void scanGroups(int queueId, long from, long limit) {
+    public void scanMessageGroups(int queueId, long from, long limit) {
         scannedCount++;
         pendingScans.addLast(() -> {
             List<Integer> hashes = new ArrayList<>();

@@ -12,11 +12,11 @@ import java.util.concurrent.Executor;
 /** The loop on the test's thread, under virtual time; also the clock and the workers. */
 public final class ManualLoop implements EventLoop, InstantSource, Executor {
 
-    private record Alarm(long nanoTime, long number, Runnable task) {}
+    private record ScheduledTask(long nanoTime, long sequence, Runnable task) {}
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
-    private final TreeSet<Alarm> alarms =
-            new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
+    private final TreeSet<ScheduledTask> alarms =
+            new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::sequence));
     private Runnable afterIteration = () -> {};
     private long nanoTime = 1_000_000_000L;
     private long nextSequence;
@@ -29,7 +29,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
 
     @Override
     public Timer scheduleAt(long at, Runnable task) {
-        Alarm alarm = new Alarm(at, nextSequence++, task);
+        ScheduledTask alarm = new ScheduledTask(at, nextSequence++, task);
         alarms.add(alarm);
         return () -> alarms.remove(alarm);
     }
@@ -75,7 +75,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
         runUntilIdle();
         long until = nanoTime + duration.toNanos();
         while (!alarms.isEmpty() && alarms.first().nanoTime <= until) {
-            Alarm alarm = alarms.pollFirst();
+            ScheduledTask alarm = alarms.pollFirst();
             nanoTime = Math.max(nanoTime, alarm.nanoTime);
             alarm.task.run();
             runUntilIdle();

@@ -24,7 +24,7 @@ class ProgressReplicatorTest {
         int count = 5000;
         for (int i = 0; i < count; i++) {
             String failure = "\u8ba2".repeat(ConsumerFailureText.CHARS_MAX - 4) + i;
-            replicator.now(
+            replicator.enqueueUrgently(
                     new GroupQueueKey("g", 1, 0),
                     new ProgressChange.Leased(i, 1, new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, failure)));
         }

@@ -64,7 +64,7 @@ class ReceiptHandleTest {
     }
 
     @Test
-    void changedCharacterIsNoticed() {
+    void handleWithAChangedCharacterIsRejected() {
         String text = HANDLE.encode(GROUP);
         for (int i = 0; i < text.length() - 1; i++) {
             char changed = text.charAt(i) == 'A' ? 'B' : 'A';
@@ -88,8 +88,8 @@ class ReceiptHandleTest {
         for (RequestOwnerGroupResolver found : List.of(
                 RequestOwnerGroupResolver.of(ClientRpcMethod.ACK_MESSAGE, acknowledgement),
                 RequestOwnerGroupResolver.of(ClientRpcMethod.RECALL_MESSAGE, recall))) {
-            assertThat(found.ownerMatcher().test("broker-a")).isTrue();
-            assertThat(found.ownerMatcher().test("broker-b")).isFalse();
+            assertThat(found.ownerGroupMatcher().test("broker-a")).isTrue();
+            assertThat(found.ownerGroupMatcher().test("broker-b")).isFalse();
         }
     }
 }

@@ -36,7 +36,7 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
     }
 
     @Override
-    public void onUnfilteredUse() {}
+    public void onUnfilteredSubscription() {}
 
     @Override
     public void onEvicted(int queueId, long before) {
@@ -57,5 +57,5 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
     }
 
     @Override
-    public void failed(GroupQueueKey queue, long offset, Lease lease, String reason) {}
+    public void onAttemptsExhausted(GroupQueueKey queue, long offset, Lease lease, String reason) {}
 }

@@ -2,7 +2,7 @@ package io.argosy.broker.leader.publish;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.leader.publish.CompactBatches.batch;
-import static io.argosy.broker.leader.publish.CompactBatches.tagged;
+import static io.argosy.broker.leader.publish.CompactBatches.taggedBatch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,12 +59,12 @@ class CompactBatchPublisherTest {
         return results.get(0);
     }
 
-    private static Message parsed(StoredMessage message) throws Exception {
+    private static Message parseMessage(StoredMessage message) throws Exception {
         return Message.parseFrom(message.bytes());
     }
 
     @Test
-    void batchFormatIsALogCommand() {
+    void batchTypeByteEqualsTheLogCommandCode() {
         assertThat(CompactBatch.TYPE_BYTE).isEqualTo(Command.Kind.PUBLISH_COMPACT.code());
     }
 
@@ -84,7 +84,7 @@ class CompactBatchPublisherTest {
 
         assertThat(messages).extracting(StoredMessage::offset).containsExactly(0L, 1L, 2L);
         assertThat(messages).extracting(StoredMessage::timestampMillis).containsOnly(leader.nowMillis.get());
-        Message second = parsed(messages.get(1));
+        Message second = parseMessage(messages.get(1));
         assertThat(second.getTopic().getName()).isEqualTo("orders");
         assertThat(second.getBody().toStringUtf8()).isEqualTo("bb");
         assertThat(second.getSystemProperties().getMessageId()).isEqualTo("0101020304050607080000000700000065");
@@ -107,10 +107,10 @@ class CompactBatchPublisherTest {
                 Optional.of("blue"),
                 List.of("k1", "k2"),
                 java.util.Map.of("colour", "dark"));
-        publish(CompactBatches.sealed(builder, 1, 0, 1));
+        publish(CompactBatches.sealToBytes(builder, 1, 0, 1));
 
-        Message plain = parsed(leader.messages(1, 0).get(0));
-        Message rich = parsed(leader.messages(1, 0).get(1));
+        Message plain = parseMessage(leader.messages(1, 0).get(0));
+        Message rich = parseMessage(leader.messages(1, 0).get(1));
 
         assertThat(plain.getSystemProperties().hasTag()).isFalse();
         assertThat(plain.getUserPropertiesCount()).isZero();
@@ -128,11 +128,11 @@ class CompactBatchPublisherTest {
         for (int i = 0; i < 100; i++) {
             builder.add(ByteBuffer.wrap(("the same words " + i).getBytes(UTF_8)));
         }
-        assertThat(publish(CompactBatches.sealed(builder, codec, 1, 3, 1))).isEqualTo(new Outcome.Done<>(0L));
+        assertThat(publish(CompactBatches.sealToBytes(builder, codec, 1, 3, 1))).isEqualTo(new Outcome.Done<>(0L));
 
         List<StoredMessage> messages = leader.messages(1, 3);
-        assertThat(parsed(messages.get(99)).getBody().toStringUtf8()).isEqualTo("the same words 99");
-        assertThat(parsed(messages.get(99)).getSystemProperties().getBodyEncoding())
+        assertThat(parseMessage(messages.get(99)).getBody().toStringUtf8()).isEqualTo("the same words 99");
+        assertThat(parseMessage(messages.get(99)).getSystemProperties().getBodyEncoding())
                 .isEqualTo(Encoding.IDENTITY);
     }
 
@@ -140,7 +140,7 @@ class CompactBatchPublisherTest {
     void undecompressableBodiesAreRejected() {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "there");
         builder.add(ByteBuffer.wrap(new byte[5000]));
-        byte[] sealed = CompactBatches.sealed(builder, BodyCompressionCodec.ZSTD, 1, 3, 1);
+        byte[] sealed = CompactBatches.sealToBytes(builder, BodyCompressionCodec.ZSTD, 1, 3, 1);
         Arrays.fill(sealed, sealed.length - 12, sealed.length, (byte) -1);
         CompactBatches.fixChecksum(sealed);
 
@@ -184,7 +184,7 @@ class CompactBatchPublisherTest {
     @Test
     void producerDeduplicationStateExpiresAfterTenMinutes() {
         publish(batch(1, 3, 1, "a"));
-        leader.nowMillis.addAndGet(CompactBatchApplier.WINDOW_MILLIS - 1);
+        leader.nowMillis.addAndGet(CompactBatchApplier.DEDUP_WINDOW_MILLIS - 1);
         assertThat(publish(batch(1, 3, 1, "a"))).isEqualTo(new Outcome.Done<>(0L));
         leader.nowMillis.addAndGet(1);
 
@@ -193,7 +193,7 @@ class CompactBatchPublisherTest {
 
     @Test
     @Tag("R55")
-    void sequencesSurviveARestartFlushedOrReplayed() {
+    void producerSequencesSurviveARestartWithOrWithoutAFlush() {
         List<LogEntry> log;
         try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             LeaderFixture first = new LeaderFixture(store);
@@ -223,8 +223,8 @@ class CompactBatchPublisherTest {
                 .isEqualTo(ErrorCode.MESSAGE_BODY_TOO_LARGE);
         assertThat(code(publish(batch(1, 0, 1, "x".repeat(3 << 20), "x".repeat(3 << 20)))))
                 .isEqualTo(ErrorCode.PAYLOAD_TOO_LARGE);
-        assertThat(code(publish(tagged(1, 0, 1, "a|b", "p")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_TAG);
-        assertThat(code(publish(tagged(1, 0, 1, "a", "TAGS")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_PROPERTY_KEY);
+        assertThat(code(publish(taggedBatch(1, 0, 1, "a|b", "p")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_TAG);
+        assertThat(code(publish(taggedBatch(1, 0, 1, "a", "TAGS")))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_PROPERTY_KEY);
         assertThat(code(publish(batch(1, 8, 1, "no such queue")))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
         assertThat(leader.compact.stored().messages()).isZero();
     }
@@ -241,13 +241,13 @@ class CompactBatchPublisherTest {
     void everyOutcomeOfAProposalHasItsResponse() {
         leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
 
-        leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
+        leader.raft.rejectProposalsWith(new ProposeResult.NotLeader(Optional.empty()));
         assertThat(publish(batch(1, 0, 1, "a"))).isEqualTo(new Outcome.NotLeader<>(Optional.empty()));
-        leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
+        leader.raft.rejectProposalsWith(new ProposeResult.Indeterminate(1));
         assertThat(publish(batch(1, 0, 1, "a"))).isEqualTo(new Outcome.Unknown<>());
-        leader.raft.rejectWith(new ProposeResult.Busy("full"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("full"));
         assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-        leader.raft.acceptAll();
+        leader.raft.acceptAllProposals();
         leader.gate = () -> Optional.of("disk full");
         assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         leader.gate = LeaderFixture.gateRejecting("orders", "group billing is slow");

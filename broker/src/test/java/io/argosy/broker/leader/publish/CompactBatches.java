@@ -21,7 +21,7 @@ public final class CompactBatches {
         for (String body : bodies) {
             builder.add(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)));
         }
-        return sealed(builder, producer, queueId, sequence);
+        return sealToBytes(builder, producer, queueId, sequence);
     }
 
     /**
@@ -29,7 +29,7 @@ public final class CompactBatches {
      *
      * @param dueMillis of each; 0 for half messages
      */
-    public static byte[] pending(long producer, int queueId, long sequence, long... dueMillis) {
+    public static byte[] pendingBatch(long producer, int queueId, long sequence, long... dueMillis) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "there");
         for (int i = 0; i < dueMillis.length; i++) {
             builder.add(
@@ -39,21 +39,21 @@ public final class CompactBatches {
                     Map.of());
             builder.setDueTime(dueMillis[i]);
         }
-        return sealed(builder, producer, queueId, sequence);
+        return sealToBytes(builder, producer, queueId, sequence);
     }
 
-    public static byte[] tagged(long producer, int queueId, long sequence, String tag, String property) {
+    public static byte[] taggedBatch(long producer, int queueId, long sequence, String tag, String property) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "there");
         builder.add(
                 ByteBuffer.wrap(new byte[] {1}), Optional.of(tag), List.of("key of " + tag), Map.of(property, "value"));
-        return sealed(builder, producer, queueId, sequence);
+        return sealToBytes(builder, producer, queueId, sequence);
     }
 
-    public static byte[] sealed(CompactBatchBuilder builder, long producer, int queueId, long sequence) {
-        return sealed(builder, BodyCompressionCodec.NONE, producer, queueId, sequence);
+    public static byte[] sealToBytes(CompactBatchBuilder builder, long producer, int queueId, long sequence) {
+        return sealToBytes(builder, BodyCompressionCodec.NONE, producer, queueId, sequence);
     }
 
-    public static byte[] sealed(
+    public static byte[] sealToBytes(
             CompactBatchBuilder builder, BodyCompressionCodec codec, long producer, int queueId, long sequence) {
         ByteBuffer bytes = builder.seal(
                         new HeaderFields(queueId, producer, sequence, 1_700_000_000_123L, 7, 100), codec)

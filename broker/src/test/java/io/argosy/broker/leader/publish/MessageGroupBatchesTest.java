@@ -51,11 +51,11 @@ final class MessageGroupBatchesTest {
 
     private static final String GROUP = GROUPS.get(0);
 
-    private LeaderFixture leader = leaderAt(Feature.LEVEL_SUPPORTED);
+    private LeaderFixture leader = leaderAtFeatureLevel(Feature.LEVEL_SUPPORTED);
 
     @Test
     void batchedMessagesKeepTheirMessageGroups() throws Exception {
-        sendSingly(GROUP);
+        sendUnbatched(GROUP);
 
         assertThat(publish(batch(1, 1, GROUP, GROUPS.get(1)))).isEqualTo(new Outcome.Done<>(1L));
 
@@ -72,9 +72,9 @@ final class MessageGroupBatchesTest {
 
     @Test
     void messageGroupsAreNotRemappedToAddedQueues() {
-        alter(TopicType.FIFO, 4);
+        alterTopic(TopicType.FIFO, 4);
 
-        assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isEqualTo(2);
+        assertThat(MessageGroupPartitioner.queueCountIn(sendUnbatched(GROUP))).isEqualTo(2);
         assertThat(code(publish(batch(3, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
         assertThat(publish(batch(1, 2, GROUP))).isEqualTo(new Outcome.Done<>(1L));
     }
@@ -96,9 +96,9 @@ final class MessageGroupBatchesTest {
     void retryGetsTheOriginalResponseEvenAfterGroupsHaveMovedAndARestart() {
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
         assertThat(code(publish(batch(3, 2, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
-        alter(TopicType.NORMAL, 4);
+        alterTopic(TopicType.NORMAL, 4);
         assertThat(publish(batch(1, 1, GROUP))).isEqualTo(new Outcome.Done<>(0L));
-        alter(TopicType.FIFO, 4);
+        alterTopic(TopicType.FIFO, 4);
 
         leader.store.flush();
         leader = new LeaderFixture(((InMemoryStateStore) leader.store).crash(), leader.raft.entries());
@@ -110,17 +110,17 @@ final class MessageGroupBatchesTest {
 
     @Test
     void nonFifoTopicRejectsMessageGroups() {
-        alter(TopicType.NORMAL, 2);
+        alterTopic(TopicType.NORMAL, 2);
 
         assertThat(code(publish(batch(1, 1, GROUP)))).isEqualTo(ErrorCode.ILLEGAL_MESSAGE_GROUP);
-        assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isZero();
+        assertThat(MessageGroupPartitioner.queueCountIn(sendUnbatched(GROUP))).isZero();
     }
 
     @Test
     void messageGroupBatchesAreDisabledBelowTheFeatureLevel() {
-        leader = leaderAt(Feature.BATCH_VERSION_2.level() - 1);
+        leader = leaderAtFeatureLevel(Feature.BATCH_VERSION_2.level() - 1);
 
-        assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isZero();
+        assertThat(MessageGroupPartitioner.queueCountIn(sendUnbatched(GROUP))).isZero();
         assertThat(publish(batch(1, 1, GROUP)).error()).isPresent();
         assertThat(leader.raft.entries()).hasSize(3);
     }
@@ -141,14 +141,14 @@ final class MessageGroupBatchesTest {
         assertThat(leader.raft.entries()).hasSize(2);
     }
 
-    private static LeaderFixture leaderAt(int level) {
+    private static LeaderFixture leaderAtFeatureLevel(int level) {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(1, level));
         leader.commit(new CreateTopic(1, "steps", 2, Duration.ofHours(1), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
         return leader;
     }
 
-    private void alter(TopicType type, int queues) {
+    private void alterTopic(TopicType type, int queues) {
         leader.commit(new ConfigureTopic(
                 2, "steps", TestSettings.topic(Optional.of(type), Optional.empty(), OptionalInt.of(queues))));
     }
@@ -163,7 +163,7 @@ final class MessageGroupBatchesTest {
                     Map.of(),
                     Optional.of(group));
         }
-        return CompactBatches.sealed(batch, 1, queueId, sequence);
+        return CompactBatches.sealToBytes(batch, 1, queueId, sequence);
     }
 
     private Outcome<Long> publish(byte[] batch) {
@@ -173,7 +173,7 @@ final class MessageGroupBatchesTest {
         return results.get(0);
     }
 
-    private SendMessageResponse sendSingly(String group) {
+    private SendMessageResponse sendUnbatched(String group) {
         return leader.send(
                 sendRequest(textMessage("steps", propertiesWithId("id").setMessageGroup(group), "step")));
     }

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MessagePublisherTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private int ids;
+    private int nextMessageNumber;
 
     @Test
     void messageIsStoredVerbatimAndAnsweredWithIdAndOffset() {
@@ -62,7 +62,7 @@ class MessagePublisherTest {
     @Test
     void queueOffsetsAreContiguous() {
         for (int i = 0; i < 20; i++) {
-            SendMessageResponse response = send(toQueue("orders", 3));
+            SendMessageResponse response = send(messageForQueue("orders", 3));
 
             assertThat(response.getEntries(0).getOffset()).isEqualTo(i);
         }
@@ -116,31 +116,31 @@ class MessagePublisherTest {
         for (int i = 0; i < 16; i++) {
             send(message("orders").build());
         }
-        assertThat(usedQueues("orders")).containsExactly(2L, 2L, 2L, 2L, 2L, 2L, 2L, 2L);
+        assertThat(queueEndOffsets("orders")).containsExactly(2L, 2L, 2L, 2L, 2L, 2L, 2L, 2L);
     }
 
     @Test
-    void queueZeroFromNodeClientsMeansAnyQueue() {
+    void queueZeroFromNodeJsClientsMeansAnyQueue() {
         leader.language = "HTTP";
         leader.userAgent = "grpc-node-js/1.9.0";
         for (int i = 0; i < 8; i++) {
-            send(toQueue("orders", 0));
+            send(messageForQueue("orders", 0));
         }
-        assertThat(usedQueues("orders")).containsOnly(1L);
+        assertThat(queueEndOffsets("orders")).containsOnly(1L);
     }
 
     @Test
     void queueZeroIsHonouredForClientsThatAlwaysSetAQueueId() {
         for (int i = 0; i < 8; i++) {
-            send(toQueue("orders", 0));
+            send(messageForQueue("orders", 0));
         }
-        assertThat(usedQueues("orders")).containsExactly(8L, 0L, 0L, 0L, 0L, 0L, 0L, 0L);
+        assertThat(queueEndOffsets("orders")).containsExactly(8L, 0L, 0L, 0L, 0L, 0L, 0L, 0L);
     }
 
     @Test
     void outOfRangeQueueMeansAnyQueue() {
-        assertOk(send(toQueue("orders", 8)).getStatus());
-        assertOk(send(toQueue("orders", -1)).getStatus());
+        assertOk(send(messageForQueue("orders", 8)).getStatus());
+        assertOk(send(messageForQueue("orders", -1)).getStatus());
     }
 
     @Test
@@ -148,8 +148,9 @@ class MessagePublisherTest {
         send(message("orders").build());
         int before = leader.raft.entries().size();
 
-        SendMessageResponse response =
-                send(IntStream.range(0, 5).mapToObj(i -> toQueue("orders", 2)).toArray(Message[]::new));
+        SendMessageResponse response = send(IntStream.range(0, 5)
+                .mapToObj(i -> messageForQueue("orders", 2))
+                .toArray(Message[]::new));
 
         assertThat(leader.raft.entries()).hasSize(before + 1);
         assertThat(response.getEntriesList())
@@ -161,8 +162,9 @@ class MessagePublisherTest {
 
     @Test
     void messagesForSeveralQueuesAreAnsweredInTheirOrder() {
-        Message[] messages =
-                IntStream.range(0, 6).mapToObj(i -> toQueue("orders", i % 3)).toArray(Message[]::new);
+        Message[] messages = IntStream.range(0, 6)
+                .mapToObj(i -> messageForQueue("orders", i % 3))
+                .toArray(Message[]::new);
 
         SendMessageResponse response = send(messages);
 
@@ -180,9 +182,9 @@ class MessagePublisherTest {
     @Test
     void onlyTheInvalidMessageOfSeveralIsRejected() {
         SendMessageResponse response = send(
-                toQueue("orders", 1),
-                toQueue("orders", 1).toBuilder().clearBody().build(),
-                toQueue("orders", 1));
+                messageForQueue("orders", 1),
+                messageForQueue("orders", 1).toBuilder().clearBody().build(),
+                messageForQueue("orders", 1));
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.MULTIPLE_RESULTS);
         assertThat(response.getEntriesList())
@@ -194,10 +196,10 @@ class MessagePublisherTest {
 
     @Test
     void repeatedSendGetsTheOffsetOfTheFirst() {
-        Message message = toQueue("orders", 4);
-        send(toQueue("orders", 4));
+        Message message = messageForQueue("orders", 4);
+        send(messageForQueue("orders", 4));
         long offset = send(message).getEntries(0).getOffset();
-        send(toQueue("orders", 4));
+        send(messageForQueue("orders", 4));
 
         SendMessageResponse again = send(message.toBuilder()
                 .setSystemProperties(message.getSystemProperties().toBuilder().setQueueId(5))
@@ -210,10 +212,11 @@ class MessagePublisherTest {
 
     @Test
     void newMessagesAroundDuplicatesAreStored() {
-        Message known = toQueue("orders", 1);
+        Message known = messageForQueue("orders", 1);
         send(known);
 
-        SendMessageResponse response = send(toQueue("orders", 1), known, toQueue("orders", 1), toQueue("orders", 1));
+        SendMessageResponse response =
+                send(messageForQueue("orders", 1), known, messageForQueue("orders", 1), messageForQueue("orders", 1));
 
         assertThat(response.getEntriesList())
                 .extracting(SendResultEntry::getOffset)
@@ -223,9 +226,9 @@ class MessagePublisherTest {
 
     @Test
     void messageIdExpiresAfterTheDeduplicationWindow() {
-        Message message = toQueue("orders", 1);
+        Message message = messageForQueue("orders", 1);
         send(message);
-        leader.nowMillis.addAndGet(PublishApplier.WINDOW_MILLIS - 1);
+        leader.nowMillis.addAndGet(PublishApplier.DEDUP_WINDOW_MILLIS - 1);
         assertThat(send(message).getEntries(0).getOffset()).isZero();
 
         leader.nowMillis.addAndGet(1);
@@ -236,10 +239,10 @@ class MessagePublisherTest {
     @Test
     void unknownOutcomesAreReturnedToTheRouter() {
         send(message("orders").build());
-        leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
+        leader.raft.rejectProposalsWith(new ProposeResult.Indeterminate(1));
         assertThat(startSend(message("orders").build()).outcomeUnknown).isTrue();
 
-        leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
+        leader.raft.rejectProposalsWith(new ProposeResult.NotLeader(Optional.empty()));
         assertThat(startSend(message("orders").build()).notLeader).isTrue();
         assertThat(startSend(message("fresh").build()).notLeader).isTrue();
     }
@@ -247,7 +250,7 @@ class MessagePublisherTest {
     @Test
     void overloadAsksToRetryLater() {
         send(message("orders").build());
-        leader.raft.rejectWith(new ProposeResult.Busy("too much"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("too much"));
 
         SendMessageResponse response = send(message("orders").build());
 
@@ -332,84 +335,88 @@ class MessagePublisherTest {
 
     static Stream<Arguments> eachValidationRuleHasItsErrorCode() {
         return Stream.of(
-                rule(Code.ILLEGAL_TOPIC, "blank topic", message -> message.setTopic(resource(" "))),
-                rule(Code.ILLEGAL_TOPIC, "no topic", Message.Builder::clearTopic),
-                rule(Code.ILLEGAL_TOPIC, "illegal character", message -> message.setTopic(resource("a b"))),
-                rule(Code.ILLEGAL_TOPIC, "too long", message -> message.setTopic(resource("x".repeat(128)))),
-                rule(Code.ILLEGAL_TOPIC, "reserved", message -> message.setTopic(resource("TBW102"))),
-                rule(Code.ILLEGAL_TOPIC, "reserved prefix", message -> message.setTopic(resource("rmq_sys_x"))),
-                rule(Code.MESSAGE_BODY_EMPTY, "empty body", Message.Builder::clearBody),
-                rule(
+                validationCase(Code.ILLEGAL_TOPIC, "blank topic", message -> message.setTopic(resource(" "))),
+                validationCase(Code.ILLEGAL_TOPIC, "no topic", Message.Builder::clearTopic),
+                validationCase(Code.ILLEGAL_TOPIC, "illegal character", message -> message.setTopic(resource("a b"))),
+                validationCase(Code.ILLEGAL_TOPIC, "too long", message -> message.setTopic(resource("x".repeat(128)))),
+                validationCase(Code.ILLEGAL_TOPIC, "reserved", message -> message.setTopic(resource("TBW102"))),
+                validationCase(
+                        Code.ILLEGAL_TOPIC, "reserved prefix", message -> message.setTopic(resource("rmq_sys_x"))),
+                validationCase(Code.MESSAGE_BODY_EMPTY, "empty body", Message.Builder::clearBody),
+                validationCase(
                         Code.MESSAGE_BODY_TOO_LARGE,
                         "large body",
                         message -> message.setBody(ByteString.copyFrom(new byte[(4 << 20) + 1]))),
-                rule(Code.MESSAGE_PROPERTIES_TOO_LARGE, "many properties", message -> {
+                validationCase(Code.MESSAGE_PROPERTIES_TOO_LARGE, "many properties", message -> {
                     for (int i = 0; i < 129; i++) {
                         message.putUserProperties("k" + i, "v");
                     }
                 }),
-                rule(
+                validationCase(
                         Code.MESSAGE_PROPERTIES_TOO_LARGE,
                         "large properties",
                         message -> message.putUserProperties("k", "v".repeat(16 << 10))),
-                rule(
+                validationCase(
                         Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
                         "reserved property",
                         message -> message.putUserProperties("UNIQ_KEY", "v")),
-                rule(
+                validationCase(
                         Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
                         "property of timers",
                         message -> message.putUserProperties("TIMER_DELAY_SEC", "v")),
-                rule(
+                validationCase(
                         Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
                         "control character",
                         message -> message.putUserProperties("k", "a\u0001")),
-                rule(Code.ILLEGAL_MESSAGE_TAG, "blank tag", editProperties(system -> system.setTag("  "))),
-                rule(Code.ILLEGAL_MESSAGE_TAG, "tag with a bar", editProperties(system -> system.setTag("a|b"))),
-                rule(
+                validationCase(Code.ILLEGAL_MESSAGE_TAG, "blank tag", editProperties(system -> system.setTag("  "))),
+                validationCase(
+                        Code.ILLEGAL_MESSAGE_TAG, "tag with a bar", editProperties(system -> system.setTag("a|b"))),
+                validationCase(
                         Code.ILLEGAL_MESSAGE_TAG,
                         "tag with a control character",
                         editProperties(system -> system.setTag("a\n"))),
-                rule(Code.ILLEGAL_MESSAGE_KEY, "blank key", editProperties(system -> system.addKeys("\t"))),
-                rule(
+                validationCase(Code.ILLEGAL_MESSAGE_KEY, "blank key", editProperties(system -> system.addKeys("\t"))),
+                validationCase(
                         Code.ILLEGAL_MESSAGE_KEY,
                         "key with a control character",
                         editProperties(system -> system.addKeys("a\0"))),
-                rule(Code.ILLEGAL_MESSAGE_ID, "no id", editProperties(SystemProperties.Builder::clearMessageId)),
-                rule(Code.ILLEGAL_MESSAGE_ID, "blank id", editProperties(system -> system.setMessageId(" \u2003"))),
-                rule(
+                validationCase(
+                        Code.ILLEGAL_MESSAGE_ID, "no id", editProperties(SystemProperties.Builder::clearMessageId)),
+                validationCase(
+                        Code.ILLEGAL_MESSAGE_ID, "blank id", editProperties(system -> system.setMessageId(" \u2003"))),
+                validationCase(
                         Code.ILLEGAL_MESSAGE_GROUP,
                         "blank group",
                         editProperties(system -> system.setMessageGroup(" ").setMessageType(MessageType.FIFO))),
-                rule(
+                validationCase(
                         Code.ILLEGAL_MESSAGE_GROUP,
                         "long group",
                         editProperties(
                                 system -> system.setMessageGroup("g".repeat(64)).setMessageType(MessageType.FIFO))),
-                rule(
+                validationCase(
                         Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                         "FIFO without group",
                         editProperties(system -> system.setMessageType(MessageType.FIFO))),
-                rule(
+                validationCase(
                         Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                         "NORMAL with group",
                         editProperties(system -> system.setMessageGroup("g"))),
-                rule(
+                validationCase(
                         Code.UNSUPPORTED,
                         "LITE",
                         editProperties(system -> system.setLiteTopic("l").setMessageType(MessageType.LITE))),
-                rule(
+                validationCase(
                         Code.UNSUPPORTED,
                         "FIFO with a priority",
                         editProperties(system ->
                                 system.setPriority(0).setMessageGroup("g").setMessageType(MessageType.FIFO))),
-                rule(
+                validationCase(
                         Code.UNSUPPORTED,
                         "DELAY with a lite topic",
                         editProperties(system -> system.setLiteTopic("l")
                                 .setDeliveryTimestamp(system.getBornTimestamp())
                                 .setMessageType(MessageType.DELAY))),
-                rule(
+                validationCase(
                         Code.UNSUPPORTED,
                         "PRIORITY",
                         editProperties(system -> system.setPriority(1).setMessageType(MessageType.PRIORITY))));
@@ -427,7 +434,7 @@ class MessagePublisherTest {
 
     // ---- fixtures ----
 
-    private static Arguments rule(Code code, String rule, Consumer<Message.Builder> breakRule) {
+    private static Arguments validationCase(Code code, String rule, Consumer<Message.Builder> breakRule) {
         return Arguments.of(code, rule, breakRule);
     }
 
@@ -437,10 +444,12 @@ class MessagePublisherTest {
 
     private Message.Builder message(String topic) {
         return textMessage(
-                topic, propertiesWithId("0123" + ids++).setMessageType(MessageType.NORMAL), "body of " + ids);
+                topic,
+                propertiesWithId("0123" + nextMessageNumber++).setMessageType(MessageType.NORMAL),
+                "body of " + nextMessageNumber);
     }
 
-    private Message toQueue(String topic, int queueId) {
+    private Message messageForQueue(String topic, int queueId) {
         Message.Builder message = message(topic);
         message.getSystemPropertiesBuilder().setQueueId(queueId);
         return message.build();
@@ -466,7 +475,7 @@ class MessagePublisherTest {
         return leader.topics.topic(name).orElseThrow();
     }
 
-    private List<Long> usedQueues(String topic) {
+    private List<Long> queueEndOffsets(String topic) {
         List<Long> ends = new ArrayList<>();
         for (int queueId = 0; queueId < topic(topic).queueCount(); queueId++) {
             ends.add(leader.queues.maxOffset(topic(topic).topicId(), queueId));
@@ -485,10 +494,10 @@ class MessagePublisherTest {
     }
 
     @Test
-    void topicCreatedByHandIsUsed() {
+    void sendUsesAManuallyCreatedTopic() {
         leader.commit(new CreateTopic(1, "orders", 3, Duration.ofHours(1)));
 
-        assertOk(send(toQueue("orders", 2)).getStatus());
+        assertOk(send(messageForQueue("orders", 2)).getStatus());
         assertThat(leader.raft.entries()).hasSize(2);
     }
 

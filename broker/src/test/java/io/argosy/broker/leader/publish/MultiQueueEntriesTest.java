@@ -47,11 +47,11 @@ import org.junit.jupiter.api.Test;
 class MultiQueueEntriesTest {
 
     private static final int QUEUES = 16;
-    private static final Path GOLDEN = Path.of("src/test/resources/golden/level-14/multi-queue-entries.txt");
+    private static final Path GOLDEN_DATA_PATH = Path.of("src/test/resources/golden/level-14/multi-queue-entries.txt");
 
-    private LeaderFixture leader = leaderAt(Feature.MULTI_QUEUE_ENTRIES.level());
+    private LeaderFixture leader = leaderAtFeatureLevel(Feature.MULTI_QUEUE_ENTRIES.level());
 
-    private static LeaderFixture leaderAt(int level) {
+    private static LeaderFixture leaderAtFeatureLevel(int level) {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(1, level));
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofDays(1)));
@@ -79,20 +79,21 @@ class MultiQueueEntriesTest {
             BatchWrites.publish(
                     request,
                     batches.get(i),
-                    outcome -> assertThat(results.put(ordinal, text(outcome))).isNull());
+                    outcome -> assertThat(results.put(ordinal, formatOutcome(outcome)))
+                            .isNull());
         }
         request.flush();
         assertThat(results).hasSameSizeAs(batches);
         return List.copyOf(results.values());
     }
 
-    private static String text(Outcome<Long> outcome) {
+    private static String formatOutcome(Outcome<Long> outcome) {
         return outcome instanceof Outcome.Done<Long> done
                 ? done.result().toString()
                 : outcome.error().map(rejection -> rejection.code().name()).orElse("unknown");
     }
 
-    private List<Kind> publishedKinds() {
+    private List<Kind> publishCommandKinds() {
         return leader.raft.entries().stream()
                 .filter(entry -> entry.type() == EntryType.COMMAND)
                 .map(entry -> Command.kindOf(entry.payload()))
@@ -114,7 +115,7 @@ class MultiQueueEntriesTest {
         assertThat(publish(batchPerQueue(1))).containsOnly("0");
         assertThat(publish(batchPerQueue(2))).containsOnly("2");
 
-        assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI, Kind.PUBLISH_MULTI);
+        assertThat(publishCommandKinds()).containsExactly(Kind.PUBLISH_MULTI, Kind.PUBLISH_MULTI);
         assertThat(bodies(7)).containsExactly("7a1", "7b1", "7a2", "7b2");
         assertThat(leader.compact.stored().messages()).isEqualTo(4 * QUEUES);
     }
@@ -130,21 +131,21 @@ class MultiQueueEntriesTest {
                 new CompactBatchPublisher(leader.proposer, door, leader.features, delays, leader.clock),
                 batchPerQueue(1));
 
-        assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
+        assertThat(publishCommandKinds()).containsExactly(Kind.PUBLISH_MULTI);
         assertThat(door.lookupCount()).isPositive();
     }
 
     @Test
-    void responsesToSharedAndSingleEntriesPassTheThrottle() {
+    void responsesToMultiQueueAndSingleQueueEntriesGoThroughTheThrottle() {
         AtomicInteger throttledBytes = new AtomicInteger();
         leader.gate = new WriteGate() {
             @Override
-            public Optional<String> closed() {
+            public Optional<String> rejectionReason() {
                 return Optional.empty();
             }
 
             @Override
-            public void respond(int topicId, int sizeBytes, Runnable response) {
+            public void respondWithThrottling(int topicId, int sizeBytes, Runnable response) {
                 throttledBytes.addAndGet(sizeBytes);
                 response.run();
             }
@@ -159,11 +160,11 @@ class MultiQueueEntriesTest {
     }
 
     @Test
-    void belowLevel14EachBatchHasItsOwnEntry() {
-        leader = leaderAt(Feature.MULTI_QUEUE_ENTRIES.level() - 1);
+    void belowFeatureLevel14EachBatchHasItsOwnEntry() {
+        leader = leaderAtFeatureLevel(Feature.MULTI_QUEUE_ENTRIES.level() - 1);
 
         assertThat(publish(batchPerQueue(1))).containsOnly("0");
-        assertThat(publishedKinds()).hasSize(QUEUES).containsOnly(Kind.PUBLISH_COMPACT);
+        assertThat(publishCommandKinds()).hasSize(QUEUES).containsOnly(Kind.PUBLISH_COMPACT);
     }
 
     @Test
@@ -184,13 +185,13 @@ class MultiQueueEntriesTest {
 
     @Test
     void everyBatchIsRejectedWhileTheTopicOrTheLogAcceptsNothing() {
-        leader.raft.rejectWith(new ProposeResult.Busy("full"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("full"));
         assertThat(publish(batchPerQueue(1))).containsOnly("TOO_MANY_REQUESTS");
 
-        leader.raft.acceptAll();
+        leader.raft.acceptAllProposals();
         leader.gate = LeaderFixture.gateRejecting("orders", "full");
         assertThat(publish(batchPerQueue(1))).containsOnly("TOO_MANY_REQUESTS");
-        assertThat(publishedKinds()).isEmpty();
+        assertThat(publishCommandKinds()).isEmpty();
     }
 
     @Test
@@ -205,7 +206,7 @@ class MultiQueueEntriesTest {
         publish(batches);
 
         assertThat(bodies(0)).isEqualTo(sent);
-        assertThat(publishedKinds())
+        assertThat(publishCommandKinds())
                 .containsExactly(Kind.PUBLISH_MULTI, Kind.PUBLISH_MULTI, Kind.PUBLISH_COMPACT, Kind.PUBLISH_MULTI);
     }
 
@@ -230,27 +231,27 @@ class MultiQueueEntriesTest {
         for (int queue = 1; queue <= 2; queue++) {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "");
             builder.add(ByteBuffer.wrap(("" + queue).repeat(500).getBytes(UTF_8)));
-            batches.set(queue, CompactBatches.sealed(builder, BodyCompressionCodec.LZ4, 1, queue, 1));
+            batches.set(queue, CompactBatches.sealToBytes(builder, BodyCompressionCodec.LZ4, 1, queue, 1));
         }
-        batches.set(3, CompactBatches.tagged(1, 3, 1, "blue", "colour"));
+        batches.set(3, CompactBatches.taggedBatch(1, 3, 1, "blue", "colour"));
 
         publish(batches);
 
-        assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
+        assertThat(publishCommandKinds()).containsExactly(Kind.PUBLISH_MULTI);
         assertThat(bodies(1)).containsExactly("1".repeat(500));
         assertThat(bodies(2)).containsExactly("2".repeat(500));
         assertThat(leader.queues.locate(1, 3, 0, 1).get(0).tagHash(0)).isEqualTo(BytesHash.ofTag("blue"));
     }
 
     @Test
-    void logAndStateOfLevel14AreRead() throws IOException {
-        if (!Files.exists(GOLDEN) && "write".equals(System.getProperty("argosy.golden"))) {
+    void logAndStateWrittenAtFeatureLevel14AreReadable() throws IOException {
+        if (!Files.exists(GOLDEN_DATA_PATH) && "write".equals(System.getProperty("argosy.golden"))) {
             writeGolden();
         }
         StateStore store = new InMemoryStateStore();
         List<LogEntry> log = new ArrayList<>();
         try (StateStore.Batch rows = store.newBatch()) {
-            for (String line : Files.readAllLines(GOLDEN)) {
+            for (String line : Files.readAllLines(GOLDEN_DATA_PATH)) {
                 String[] fields = line.split(" ", -1);
                 byte[] value = HexFormat.of().parseHex(fields[2]);
                 if (fields[0].equals("entry")) {
@@ -290,7 +291,7 @@ class MultiQueueEntriesTest {
                     end,
                     (key, value) -> lines.add(family + " " + hex.formatHex(key) + " " + hex.formatHex(value)));
         }
-        Files.createDirectories(GOLDEN.resolveSibling(""));
-        Files.write(GOLDEN, lines);
+        Files.createDirectories(GOLDEN_DATA_PATH.resolveSibling(""));
+        Files.write(GOLDEN_DATA_PATH, lines);
     }
 }

@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.publish;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
-import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 /** A first message, beside a dead broker group in which a consumer group has read the topic. */
 final class PublishTopicResolverTest {
 
-    private static final TopicAutoCreateGuard DEAD_GROUP = new TopicAutoCreateGuard() {
+    private static final TopicAutoCreateGuard DEAD_BROKER_GROUP_GUARD = new TopicAutoCreateGuard() {
         @Override
-        public void checkCreation(String topic, Consumer<Optional<String>> listener) {
+        public void checkTopicCreation(String topic, Consumer<Optional<String>> listener) {
             listener.accept(Optional.empty());
         }
 
@@ -36,30 +36,30 @@ final class PublishTopicResolverTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     @Test
-    void consumerGroupBeginsWithTheFirstMessage() {
-        int topicId = create(true);
+    void consumerGroupOfADeadBrokerGroupStartsAtTheFirstMessageOfTheRecreatedTopic() {
+        int topicId = autoCreateTopic(true);
 
-        assertThat(leader.progress.ackModeTopicIds("late")).containsExactly(topicId);
-        assertThat(leader.progress.firstUnreadOffsets(topicId))
+        assertThat(leader.groupTable.ackModeTopicIds("late")).containsExactly(topicId);
+        assertThat(leader.groupTable.firstUnreadOffsets(topicId))
                 .hasSize(leader.autoCreate.queueCount())
                 .allMatch(unread -> unread.offset() == 0);
     }
 
     @Test
     void topicIsCreatedNormallyBelowTheFeatureLevel() {
-        assertThat(leader.progress.subscribers(create(false))).isEmpty();
+        assertThat(leader.groupTable.subscribers(autoCreateTopic(false))).isEmpty();
     }
 
-    private int create(boolean maySpread) {
+    private int autoCreateTopic(boolean maySpread) {
         PublishTopicResolver door = new PublishTopicResolver(
                 leader.proposer,
                 leader.topics,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 leader.autoCreate,
                 CreateTopic.RETENTION_DEFAULT,
-                DEAD_GROUP,
+                DEAD_BROKER_GROUP_GUARD,
                 () -> maySpread,
-                OPEN_GATE,
+                OPEN_WRITE_GATE,
                 leader.clock);
         door.resolve(
                 CALLER,

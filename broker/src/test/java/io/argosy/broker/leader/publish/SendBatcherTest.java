@@ -113,10 +113,10 @@ final class SendBatcherTest {
         List<Response> delayed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             halves.add(startSend(halfMessage("half" + i)));
-            delayed.add(startSend(delayed("soon" + i, 60)));
+            delayed.add(startSend(delayedMessage("soon" + i, 60)));
             startSend(message("normal" + i));
         }
-        delayed.add(startSend(delayed("later", 61)));
+        delayed.add(startSend(delayedMessage("later", 61)));
 
         leader.raft.resumeCommits();
 
@@ -135,9 +135,9 @@ final class SendBatcherTest {
     void sendsQueuedBehindALostEntryAreRerouted() {
         startSend(message("a"));
         Response lost = startSend(message("b").setBody(body(SendBatcher.ENTRY_BYTES - 1000)));
-        leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
+        leader.raft.rejectProposalsWith(new ProposeResult.Indeterminate(1));
         Response next = startSend(message("c").setBody(body(1000)));
-        leader.raft.acceptAll();
+        leader.raft.acceptAllProposals();
 
         leader.raft.resumeCommits();
 
@@ -152,9 +152,9 @@ final class SendBatcherTest {
     void busyLogRejectsTheWholeBatchAndLaterSendsContinue() {
         startSend(message("a"));
         List<Response> rejected = List.of(startSend(message("b")), startSend(message("c")));
-        leader.raft.rejectWith(new ProposeResult.Busy("too much"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("too much"));
         leader.raft.resumeCommits();
-        leader.raft.acceptAll();
+        leader.raft.acceptAllProposals();
 
         assertThat(results(rejected))
                 .extracting(result -> result.getStatus().getCode())
@@ -177,15 +177,16 @@ final class SendBatcherTest {
     @Test
     void queuedSendsAreBoundedWhileTheLogStalls() {
         int bytes = SendBatcher.ENTRY_BYTES - 1000;
-        IntStream.range(0, QUEUES).forEach(queue -> startSend(toQueue("first" + queue, queue)));
-        leader.raft.rejectWith(new ProposeResult.Busy("too much"));
+        IntStream.range(0, QUEUES).forEach(queue -> startSend(messageForQueue("first" + queue, queue)));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("too much"));
 
         List<Response> responses = IntStream.range(0, QUEUES)
-                .mapToObj(queue -> startSend(toQueue("next" + queue, queue).setBody(body(bytes))))
+                .mapToObj(queue ->
+                        startSend(messageForQueue("next" + queue, queue).setBody(body(bytes))))
                 .toList();
 
         assertThat(responses.stream().filter(response -> !response.completed))
-                .hasSize(SendBatcher.GATHERED_BYTES_MAX / bytes);
+                .hasSize(SendBatcher.BUFFERED_BYTES_MAX / bytes);
     }
 
     @Test
@@ -217,10 +218,10 @@ final class SendBatcherTest {
     }
 
     private static Message.Builder message(String id) {
-        return toQueue(id, 0);
+        return messageForQueue(id, 0);
     }
 
-    private static Message.Builder toQueue(String id, int queueId) {
+    private static Message.Builder messageForQueue(String id, int queueId) {
         return Message.newBuilder()
                 .setTopic(resource("orders"))
                 .setSystemProperties(propertiesWithId(id).setQueueId(queueId))
@@ -233,7 +234,7 @@ final class SendBatcherTest {
         return message;
     }
 
-    private Message.Builder delayed(String id, int seconds) {
+    private Message.Builder delayedMessage(String id, int seconds) {
         Message.Builder message = message(id);
         message.getSystemPropertiesBuilder()
                 .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(leader.nowMillis.get() / 1000 + seconds));

@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 
 final class CreationQuotaCounterTest {
 
-    private final CreationQuotaCounter names = new CreationQuotaCounter();
+    private final CreationQuotaCounter counter = new CreationQuotaCounter();
     private final Set<String> existingNames = new HashSet<>();
     private int listCallCount;
 
     private boolean reserve(String name, long nowNanos) {
-        return names.reserve(
+        return counter.reserve(
                 name,
                 2,
                 () -> {
@@ -51,8 +51,8 @@ final class CreationQuotaCounterTest {
         assertThat(reserve("reserved", 0)).isTrue();
 
         existingNames.clear();
-        names.release("listed");
-        names.release("reserved");
+        counter.release("listed");
+        counter.release("reserved");
 
         assertThat(reserve("a", 1)).isTrue();
         assertThat(reserve("b", 2)).isTrue();
@@ -70,13 +70,13 @@ final class CreationQuotaCounterTest {
     }
 
     @Test
-    void growthCountsOnceWhetherOrNotItIsListedYet() {
+    void resourceGrowthIsChargedOnceBeforeAndAfterItAppearsInTheListing() {
         long later = CreationQuotaCounter.RECOUNT_NANOS;
 
-        assertThat(names.reserve("a", 2, 4, 10, () -> Map.of("a", 2L), 0)).isTrue();
-        assertThat(names.reserve("a", 4, 8, 10, () -> Map.of("a", 4L), 1)).isTrue();
-        assertThat(names.reserve("b", 0, 3, 10, () -> Map.of("a", 4L), 2)).isFalse();
-        assertThat(names.reserve("b", 0, 3, 10, () -> Map.of("a", 4L), later)).isFalse();
-        assertThat(names.reserve("b", 0, 2, 10, () -> Map.of("a", 4L), later)).isTrue();
+        assertThat(counter.reserve("a", 2, 4, 10, () -> Map.of("a", 2L), 0)).isTrue();
+        assertThat(counter.reserve("a", 4, 8, 10, () -> Map.of("a", 4L), 1)).isTrue();
+        assertThat(counter.reserve("b", 0, 3, 10, () -> Map.of("a", 4L), 2)).isFalse();
+        assertThat(counter.reserve("b", 0, 3, 10, () -> Map.of("a", 4L), later)).isFalse();
+        assertThat(counter.reserve("b", 0, 2, 10, () -> Map.of("a", 4L), later)).isTrue();
     }
 }

@@ -46,7 +46,7 @@ class QuotaThrottlingTest {
             Map.of(
                     "SendMessage",
                     new LeaderOnlyRpcMethod(
-                            (context, request, sink) -> sink.complete(), MessageFlow.IN, NoLeaderResponse.SEND_AGAIN),
+                            (context, request, sink) -> sink.complete(), MessageFlow.IN, NoLeaderResponse.RETRY_SEND),
                     "ReceiveMessage",
                     new LeaderOnlyRpcMethod(
                             (context, request, sink) -> {
@@ -65,7 +65,7 @@ class QuotaThrottlingTest {
             50L * ONE_MESSAGE.size());
 
     @BeforeEach
-    void someUsersHaveQuotas() {
+    void configureUserQuotas() {
         applySettings(AccessMode.ACCESS_MODE_ON);
     }
 
@@ -80,11 +80,11 @@ class QuotaThrottlingTest {
 
     private static final class Response implements ResponseSink {
         private String text = "waits";
-        private int messages;
+        private int messageCount;
 
         @Override
         public void next(ByteString response) {
-            messages++;
+            messageCount++;
         }
 
         @Override
@@ -104,7 +104,7 @@ class QuotaThrottlingTest {
         }
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return false;
         }
 
@@ -191,24 +191,24 @@ class QuotaThrottlingTest {
 
     @Test
     void consumerRejectionIsDelayedToPreventBusyPolling() {
-        assertThat(call("ReceiveMessage", "shop").messages).isEqualTo(10);
-        assertThat(call("ReceiveMessage", "shop").messages).isEqualTo(10);
+        assertThat(call("ReceiveMessage", "shop").messageCount).isEqualTo(10);
+        assertThat(call("ReceiveMessage", "shop").messageCount).isEqualTo(10);
         Response first = call("ReceiveMessage", "shop");
         Response second = call("ReceiveMessage", "shop");
         timers.advance(Duration.ofMillis(999));
         assertThat(List.of(first.text, second.text)).containsOnly("waits");
 
         timers.advance(Duration.ofMillis(1));
-        assertThat(first.messages).isEqualTo(10);
+        assertThat(first.messageCount).isEqualTo(10);
         assertThat(second.text).isEqualTo("waits");
 
         timers.advance(Duration.ofSeconds(1));
-        assertThat(second.messages).isEqualTo(10);
+        assertThat(second.messageCount).isEqualTo(10);
 
         List<Response> many =
                 Stream.generate(() -> call("ReceiveMessage", "shop")).limit(12).toList();
         timers.advance(Duration.ofMillis(9_500));
-        assertThat(many.get(8).messages).isEqualTo(10);
+        assertThat(many.get(8).messageCount).isEqualTo(10);
         assertThat(many.get(11).text).startsWith("TOO_MANY_REQUESTS").contains("messages-out: 10 a second");
     }
 
@@ -239,11 +239,11 @@ class QuotaThrottlingTest {
     void waitingRequestsOfAUserAreBoundedButOneBatchMayAlwaysWait() {
         UserQuota shop = quotas.of(() -> new AuthenticationResult("shop", "")).orElseThrow();
 
-        assertThat(shop.mayWait(150, 100)).isTrue();
-        assertThat(shop.mayWait(1, 100)).isFalse();
-        shop.onWaitEnded(150);
-        assertThat(shop.mayWait(60, 100)).isTrue();
-        assertThat(shop.mayWait(41, 100)).isFalse();
-        assertThat(shop.mayWait(40, 100)).isTrue();
+        assertThat(shop.tryReserveThrottledBytes(150, 100)).isTrue();
+        assertThat(shop.tryReserveThrottledBytes(1, 100)).isFalse();
+        shop.releaseThrottledBytes(150);
+        assertThat(shop.tryReserveThrottledBytes(60, 100)).isTrue();
+        assertThat(shop.tryReserveThrottledBytes(41, 100)).isFalse();
+        assertThat(shop.tryReserveThrottledBytes(40, 100)).isTrue();
     }
 }

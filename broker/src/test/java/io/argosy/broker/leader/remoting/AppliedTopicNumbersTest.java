@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class AppliedTopicNumbersTest {
 
     @Test
-    void offsetIdsHaveATopicOnlyFromTheirFeatureLevel() {
+    void offsetMessageIdsEncodeTheTopicOnlyIfTheFeatureLevelSupportsIt() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         AppliedTopicNumbers numbers = new AppliedTopicNumbers("g1", leader.topics, leader.features);
 

@@ -56,8 +56,8 @@ final class MemberSubscriptionsTest {
     private final ManualTimers timers = new ManualTimers();
     private final FakeLeadership leadership = new FakeLeadership();
     private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
-    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(topicAccess, leadership, timers);
-    private final RemotingGroupRegistry groups = members.registry();
+    private final RemotingGroupCoordinator coordinator = new RemotingGroupCoordinator(topicAccess, leadership, timers);
+    private final RemotingGroupRegistry groups = coordinator.registry();
     private final QueueLockTable locks = new QueueLockTable(topicAccess, leadership, timers, groups);
 
     @BeforeEach
@@ -72,15 +72,15 @@ final class MemberSubscriptionsTest {
     }
 
     private <Q extends MessageLite> LeaderFixture.Response call(
-            String member, Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
+            String member, Parser<Q> parser, LeaderRpcHandler.ParsedRequestHandler<Q> call, Q request) {
         LeaderFixture.Response response = new LeaderFixture.Response();
-        LeaderRpcHandler.parsing(parser, call).handle(context(member), request.toByteString(), response);
+        LeaderRpcHandler.withRequestParser(parser, call).handle(context(member), request.toByteString(), response);
         timers.advance(ONE_MILLI);
         return response;
     }
 
     /** @param subscription entries {@code topic:filter} with commas between them; a filter with {@code =} is SQL */
-    private static WatchMembersRequest.Builder member(String id, String subscription) {
+    private static WatchMembersRequest.Builder watchRequest(String id, String subscription) {
         WatchMembersRequest.Builder request = WatchMembersRequest.newBuilder()
                 .setGroup(GROUP)
                 .setMember(id)
@@ -100,7 +100,7 @@ final class MemberSubscriptionsTest {
         return call(
                 request.getMember(),
                 WatchMembersRequest.parser(),
-                RemotingRpcMethods.watchMembers(members),
+                RemotingRpcMethods.watchMembersHandler(coordinator),
                 request.build());
     }
 
@@ -108,12 +108,12 @@ final class MemberSubscriptionsTest {
         WatchMembersRequest request =
                 WatchMembersRequest.newBuilder().setGroup(GROUP).build();
         return WatchMembersResponse.parseFrom(
-                call(member, WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request)
+                call(member, WatchMembersRequest.parser(), RemotingRpcMethods.watchMembersHandler(coordinator), request)
                         .bytes()
                         .get(0));
     }
 
-    private String peers(String member) throws InvalidProtocolBufferException {
+    private String memberIdsSeenBy(String member) throws InvalidProtocolBufferException {
         return String.join(" ", memberList(member).getMembersList());
     }
 
@@ -128,7 +128,7 @@ final class MemberSubscriptionsTest {
         MessageFilter applied = groups.filterOfPull(context(member), "g", "t", own);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         return Stream.of("w", "x", "y", "z")
-                .filter(tag -> scan.scan(retry("t", tag).bytes()) && applied.matches(scan))
+                .filter(tag -> scan.scan(retryMessage("t", tag).bytes()) && applied.matches(scan))
                 .collect(joining());
     }
 
@@ -138,8 +138,8 @@ final class MemberSubscriptionsTest {
             quoteCharacter = '"',
             value = {"t:TAGS = 'y'; xy", "t:y || z; xyz", "t:*; wxyz", "u:*; x", "t:= invalid; x"})
     void sqlFilterAlsoSelectsTheMessagesOfMembersThatShareTheQueues(String other, String tags) {
-        watch(member("a", "t:TAGS = 'x'"));
-        watch(member("b", other));
+        watch(watchRequest("a", "t:TAGS = 'x'"));
+        watch(watchRequest("b", other));
 
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo(tags);
     }
@@ -147,21 +147,23 @@ final class MemberSubscriptionsTest {
     @Test
     void longFilterAppliesToOtherMembersFromItsFirstPullUntilItsMemberChangesIt() {
         String longFilter = "TAGS = 'y'" + " OR TAGS = 'unused'".repeat(20);
-        watch(member("a", "t:TAGS = 'x'"));
-        watch(member("b", "t:" + longFilter));
+        watch(watchRequest("a", "t:TAGS = 'x'"));
+        watch(watchRequest("b", "t:" + longFilter));
 
         assertThat(pulledTags("b", MessageFilter.ofSql(longFilter))).isEqualTo("xy");
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("xy");
 
-        watch(member("b", "t:TAGS = 'x'"));
+        watch(watchRequest("b", "t:TAGS = 'x'"));
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
     }
 
     @Test
     void filtersOfBroadcastAndPullConsumersAreNotCombined() {
-        watch(member("a", "t:TAGS = 'x'"));
-        watch(member("b", "t:TAGS = 'y'").setMode(ConsumerMode.newBuilder().setBroadcasting(true)));
-        watch(member("c", "t:TAGS = 'z'").setMode(ConsumerMode.newBuilder().setPulling(true)));
+        watch(watchRequest("a", "t:TAGS = 'x'"));
+        watch(watchRequest("b", "t:TAGS = 'y'")
+                .setMode(ConsumerMode.newBuilder().setBroadcasting(true)));
+        watch(watchRequest("c", "t:TAGS = 'z'")
+                .setMode(ConsumerMode.newBuilder().setPulling(true)));
 
         assertThat(pulledTags("a", MessageFilter.ofSql("TAGS = 'x'"))).isEqualTo("x");
         assertThat(pulledTags("b", MessageFilter.ofSql("TAGS = 'y'"))).isEqualTo("y");
@@ -187,30 +189,30 @@ final class MemberSubscriptionsTest {
             })
     void membersShareQueuesOnlyIfTheirFiltersOverlap(String ofA, String ofB, String peers, String conflict)
             throws Exception {
-        watch(member("a", ofA));
-        watch(member("b", ofB));
+        watch(watchRequest("a", ofA));
+        watch(watchRequest("b", ofB));
 
-        assertThat(peers("a")).isEqualTo(peers);
+        assertThat(memberIdsSeenBy("a")).isEqualTo(peers);
         assertThat(conflicts()).isEqualTo(conflict == null ? List.of() : List.of(conflict));
     }
 
     @Test
     void memberOverlappingTwoSubscriptionSetsMergesThem() throws Exception {
-        watch(member("a", "t:x"));
-        watch(member("b", "t:y"));
-        LeaderFixture.Response waiting = watch(member("a", "t:x").addKnown("a"));
+        watch(watchRequest("a", "t:x"));
+        watch(watchRequest("b", "t:y"));
+        LeaderFixture.Response waiting = watch(watchRequest("a", "t:x").addKnown("a"));
         assertThat(waiting.completed).isFalse();
 
-        watch(member("c", "t:*"));
+        watch(watchRequest("c", "t:*"));
 
         assertThat(waiting.completed).isTrue();
-        assertThat(peers("a")).isEqualTo("a b c");
+        assertThat(memberIdsSeenBy("a")).isEqualTo("a b c");
     }
 
     @Test
     void subscriptionsAboveTheCountLimitAreMergedIntoOneSet() throws Exception {
         for (int i = 0; i <= GroupMembership.SUBSCRIPTIONS_MAX; i++) {
-            watch(member("m" + i, "t:tag" + i));
+            watch(watchRequest("m" + i, "t:tag" + i));
         }
 
         assertThat(memberList("m0").getMembersCount()).isEqualTo(GroupMembership.SUBSCRIPTIONS_MAX + 1);
@@ -221,19 +223,20 @@ final class MemberSubscriptionsTest {
     void broadcastingMemberTakesNoQueuesFromOthers() throws Exception {
         ConsumerMode broadcasting =
                 ConsumerMode.newBuilder().setBroadcasting(true).build();
-        assertThat(watch(member("b", "t:x").setMode(broadcasting)).completed).isTrue();
-        watch(member("a", "t:*"));
+        assertThat(watch(watchRequest("b", "t:x").setMode(broadcasting)).completed)
+                .isTrue();
+        watch(watchRequest("a", "t:*"));
 
-        assertThat(peers("a")).isEqualTo("a");
+        assertThat(memberIdsSeenBy("a")).isEqualTo("a");
         assertThat(conflicts()).isEmpty();
     }
 
     @Test
     void unknownCallerGetsNoMemberListIfSubscriptionsAreDisjoint() throws Exception {
-        watch(member("a", "t:x"));
-        assertThat(peers("unknown")).isEqualTo("a");
+        watch(watchRequest("a", "t:x"));
+        assertThat(memberIdsSeenBy("unknown")).isEqualTo("a");
 
-        watch(member("b", "t:y"));
+        watch(watchRequest("b", "t:y"));
 
         assertThat(memberList("unknown").getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
     }
@@ -242,8 +245,9 @@ final class MemberSubscriptionsTest {
     void newLeaderKeepsSubscriptionSetsWhileMembersReconnect() {
         leadership.becomeLeader(2, 1);
 
-        LeaderFixture.Response first = watch(member("a1", "t:x").addKnown("a1").addKnown("a2"));
-        LeaderFixture.Response second = watch(member("b", "t:y").addKnown("b"));
+        LeaderFixture.Response first =
+                watch(watchRequest("a1", "t:x").addKnown("a1").addKnown("a2"));
+        LeaderFixture.Response second = watch(watchRequest("b", "t:y").addKnown("b"));
 
         assertThat(first.completed).isFalse();
         assertThat(second.completed).isFalse();
@@ -251,8 +255,8 @@ final class MemberSubscriptionsTest {
 
     @Test
     void changedSubscriptionEndsTheWaitingCallOfItsConnection() {
-        watch(member("a", "t:x"));
-        LeaderFixture.Response waiting = watch(member("a", "t:x").addKnown("a"));
+        watch(watchRequest("a", "t:x"));
+        LeaderFixture.Response waiting = watch(watchRequest("a", "t:x").addKnown("a"));
 
         watch(WatchMembersRequest.newBuilder().setGroup(GROUP).setChangedConnection("a"));
 
@@ -261,36 +265,39 @@ final class MemberSubscriptionsTest {
 
     @Test
     void duplicateIdIsAConflictOnlyWithTwoConnectionsToTheSameReplica() {
-        watch(member("a", "t:*"));
-        watch(member("a", "t:*").setConnection("second replica").setReplicaId(2).setAddress("a:2"));
+        watch(watchRequest("a", "t:*"));
+        watch(watchRequest("a", "t:*")
+                .setConnection("second replica")
+                .setReplicaId(2)
+                .setAddress("a:2"));
         assertThat(conflicts()).isEmpty();
 
-        watch(member("a", "t:*").setConnection("second process").setAddress("b:1"));
+        watch(watchRequest("a", "t:*").setConnection("second process").setAddress("b:1"));
 
         assertThat(conflicts()).containsExactly("SAME_CLIENT_ID");
     }
 
     @Test
     void slowestSubscriptionCapsTheStoredOffsetAndEachResumesAtItsOwnOffset() {
-        watch(member("a", "t:x"));
-        watch(member("b", "t:y"));
+        watch(watchRequest("a", "t:x"));
+        watch(watchRequest("b", "t:y"));
 
         assertThat(groups.commit(context("b"), QUEUE, 10)).isEqualTo(10);
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
         assertThat(groups.resumeOffset(context("a"), QUEUE)).hasValue(100);
         assertThat(groups.commit(context("b"), QUEUE, 200)).isEqualTo(100);
 
-        groups.reset(QUEUE, 0);
+        groups.onOffsetReset(QUEUE, 0);
         assertThat(groups.resumeOffset(context("a"), QUEUE)).isEmpty();
     }
 
     @Test
     void commitBelowAResetOffsetIsClampedOnlyForMembersThatMayHaveMissedTheReset() {
-        groups.reset(QUEUE, 500);
-        watch(member("a", "t:x").addKnown("a"));
+        groups.onOffsetReset(QUEUE, 500);
+        watch(watchRequest("a", "t:x").addKnown("a"));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
 
-        groups.reset(QUEUE, 500);
+        groups.onOffsetReset(QUEUE, 500);
         timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(ONE_MILLI));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
         assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
@@ -302,8 +309,8 @@ final class MemberSubscriptionsTest {
 
     @Test
     void departedSubscriptionCapsTheCommittedOffsetUntilItExpires() {
-        watch(member("a", "t:x").addKnown("a"));
-        watch(member("b", "t:y"));
+        watch(watchRequest("a", "t:x").addKnown("a"));
+        watch(watchRequest("b", "t:y"));
         groups.commit(context("b"), QUEUE, 10);
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
@@ -316,14 +323,14 @@ final class MemberSubscriptionsTest {
 
     @Test
     void eachSubscriptionResumesAtItsOwnOffsetAfterAllMembersRestart() {
-        watch(member("old", "t:x"));
-        watch(member("new", "t:y"));
+        watch(watchRequest("old", "t:x"));
+        watch(watchRequest("new", "t:y"));
         groups.commit(context("old"), QUEUE, 10);
         groups.commit(context("new"), QUEUE, 100);
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
         assertThat(groups.names()).isEmpty();
-        watch(member("restarted", "t:y"));
+        watch(watchRequest("restarted", "t:y"));
 
         assertThat(groups.resumeOffset(context("restarted"), QUEUE)).hasValue(100);
         groups.discardCommits("g", topicId -> topicId == QUEUE.topicId());
@@ -333,30 +340,30 @@ final class MemberSubscriptionsTest {
     @ParameterizedTest
     @CsvSource({"128, a", "129, a b"})
     void subscriptionAboveTheSizeLimitIsNotCompared(int topicsWithOneTag, String peers) throws Exception {
-        watch(member(
+        watch(watchRequest(
                 "a",
                 IntStream.range(0, topicsWithOneTag)
                         .mapToObj(i -> "t" + i + ":x")
                         .collect(joining(","))));
-        watch(member("b", "u:*"));
+        watch(watchRequest("b", "u:*"));
 
-        assertThat(peers("a")).isEqualTo(peers);
+        assertThat(memberIdsSeenBy("a")).isEqualTo(peers);
     }
 
     @Test
     void repeatedMemberPollDoesNotRecomputeSubscriptionSets() {
-        watch(member("a", "t:x"));
+        watch(watchRequest("a", "t:x"));
         GroupMembership before = groups.membership("g");
 
-        watch(member("a", "t:x"));
+        watch(watchRequest("a", "t:x"));
 
         assertThat(groups.membership("g")).isSameAs(before);
     }
 
     @Test
     void membersOfOneSubscriptionSetDoNotCapEachOthersOffsets() {
-        watch(member("a", "t:x"));
-        watch(member("b", "t:x"));
+        watch(watchRequest("a", "t:x"));
+        watch(watchRequest("b", "t:x"));
 
         groups.commit(context("a"), QUEUE, 10);
 
@@ -365,17 +372,20 @@ final class MemberSubscriptionsTest {
 
     @Test
     void retryMessageIsDeliveredToMembersWithAMatchingSubscription() {
-        watch(member("a", "t:x"));
-        watch(member("b", "t:y,u:*"));
+        watch(watchRequest("a", "t:x"));
+        watch(watchRequest("b", "t:y,u:*"));
 
-        assertThat(groups.isRetryOfOthers(context("a"), "g", retry("t", "x"))).isFalse();
-        assertThat(groups.isRetryOfOthers(context("b"), "g", retry("t", "x"))).isTrue();
-        assertThat(groups.isRetryOfOthers(context("a"), "g", retry("u", "x"))).isTrue();
-        assertThat(groups.isRetryOfOthers(context("a"), "g", retry("of-nobody", "x")))
+        assertThat(groups.isRetryForOtherMembers(context("a"), "g", retryMessage("t", "x")))
+                .isFalse();
+        assertThat(groups.isRetryForOtherMembers(context("b"), "g", retryMessage("t", "x")))
+                .isTrue();
+        assertThat(groups.isRetryForOtherMembers(context("a"), "g", retryMessage("u", "x")))
+                .isTrue();
+        assertThat(groups.isRetryForOtherMembers(context("a"), "g", retryMessage("of-nobody", "x")))
                 .isFalse();
     }
 
-    private static StoredMessage retry(String topic, String tag) {
+    private static StoredMessage retryMessage(String topic, String tag) {
         ClassicPart part = ClassicPart.newBuilder()
                 .addProperties(
                         ClassicProperty.newBuilder().setName("RETRY_TOPIC").setValue(topic))
@@ -394,17 +404,17 @@ final class MemberSubscriptionsTest {
     @Test
     void queueLocksAreIndependentPerSubscriptionSet() throws Exception {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(3)));
-        watch(member("a1", "t:x"));
-        watch(member("a2", "t:x"));
-        watch(member("b", "t:y"));
+        watch(watchRequest("a1", "t:x"));
+        watch(watchRequest("a2", "t:x"));
+        watch(watchRequest("b", "t:y"));
 
-        assertThat(lock("a1")).isTrue();
-        assertThat(lock("b")).isTrue();
-        assertThat(lock("a2")).isFalse();
-        assertThat(lock("unknown")).isFalse();
+        assertThat(tryLockQueue("a1")).isTrue();
+        assertThat(tryLockQueue("b")).isTrue();
+        assertThat(tryLockQueue("a2")).isFalse();
+        assertThat(tryLockQueue("unknown")).isFalse();
     }
 
-    private boolean lock(String member) throws InvalidProtocolBufferException {
+    private boolean tryLockQueue(String member) throws InvalidProtocolBufferException {
         LockQueuesRequest request = LockQueuesRequest.newBuilder()
                 .setGroup(GROUP)
                 .setMember(member)
@@ -412,7 +422,7 @@ final class MemberSubscriptionsTest {
                         ClassicQueue.newBuilder().setTopic(Resource.newBuilder().setName("t")))
                 .build();
         LeaderFixture.Response response =
-                call(member, LockQueuesRequest.parser(), RemotingRpcMethods.lockQueues(locks), request);
+                call(member, LockQueuesRequest.parser(), RemotingRpcMethods.lockQueuesHandler(locks), request);
         return LockQueuesResponse.parseFrom(response.bytes().get(0)).getLockedCount() == 1;
     }
 }

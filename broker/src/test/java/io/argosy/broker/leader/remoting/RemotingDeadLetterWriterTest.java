@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.remoting;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
-import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
+import static io.argosy.broker.BrokerFixtures.OPEN_WRITE_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
 /** Dead-letter messages of remoting consumers are writes like any other. */
 class RemotingDeadLetterWriterTest {
 
-    private static final String QUEUE = "%DLQ%billing";
+    private static final String DLQ_TOPIC = "%DLQ%billing";
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
-    private Status deadLetter(WriteGate gate) {
+    private Status writeDeadLetter(WriteGate gate) {
         RemotingDeadLetterWriter deadLetters = new RemotingDeadLetterWriter(
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 leader.topics,
@@ -42,29 +42,30 @@ class RemotingDeadLetterWriterTest {
                 .setMessage(textMessage(propertiesWithId("a"), "body").build().toByteString())
                 .build();
         LeaderFixture.Response response = new LeaderFixture.Response();
-        LeaderRpcHandler.parsing(BuryCopyRequest.parser(), RemotingRpcMethods.deadLetterCopy(deadLetters))
+        LeaderRpcHandler.withRequestParser(
+                        BuryCopyRequest.parser(), RemotingRpcMethods.deadLetterCopyHandler(deadLetters))
                 .handle(anonymousContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), response);
         return response.response().orElseThrow().getStatus();
     }
 
     @Test
     void fullLogRejectsTheMessageAndCreatesNoTopic() {
-        Status status = deadLetter(() -> Optional.of("the log is full"));
+        Status status = writeDeadLetter(() -> Optional.of("the log is full"));
 
         assertThat(status.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(status.getMessage()).contains("the log is full");
-        assertThat(leader.topics.topic(QUEUE)).isEmpty();
+        assertThat(leader.topics.topic(DLQ_TOPIC)).isEmpty();
     }
 
     @Test
     void fullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
-        assertThat(deadLetter(LeaderFixture.gateRejecting(QUEUE, "the topic is full"))
+        assertThat(writeDeadLetter(LeaderFixture.gateRejecting(DLQ_TOPIC, "the topic is full"))
                         .getMessage())
                 .contains("the topic is full");
-        int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();
+        int topicId = leader.topics.topic(DLQ_TOPIC).orElseThrow().topicId();
         assertThat(leader.messages(topicId, 0)).isEmpty();
 
-        assertThat(deadLetter(OPEN_GATE).getCode()).isEqualTo(Code.OK);
+        assertThat(writeDeadLetter(OPEN_WRITE_GATE).getCode()).isEqualTo(Code.OK);
         assertThat(leader.messages(topicId, 0)).hasSize(1);
     }
 }

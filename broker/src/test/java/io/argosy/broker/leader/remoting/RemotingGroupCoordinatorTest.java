@@ -40,9 +40,9 @@ final class RemotingGroupCoordinatorTest {
     private final ManualTimers timers = new ManualTimers();
     private final FakeLeadership leadership = new FakeLeadership();
     private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
-    private final RemotingGroupCoordinator members =
+    private final RemotingGroupCoordinator coordinator =
             new RemotingGroupCoordinator(topicAccess, leadership, timers, LONG_POLLS_MAX);
-    private final QueueLockTable locks = new QueueLockTable(topicAccess, leadership, timers, members.registry());
+    private final QueueLockTable locks = new QueueLockTable(topicAccess, leadership, timers, coordinator.registry());
     private AuthenticationResult caller = AuthenticationResult.NONE;
 
     @BeforeEach
@@ -52,10 +52,10 @@ final class RemotingGroupCoordinatorTest {
     }
 
     private <Q extends MessageLite> LeaderFixture.Response call(
-            Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
+            Parser<Q> parser, LeaderRpcHandler.ParsedRequestHandler<Q> call, Q request) {
         LeaderFixture.Response response = new LeaderFixture.Response();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(30).toNanos();
-        LeaderRpcHandler.parsing(parser, call)
+        LeaderRpcHandler.withRequestParser(parser, call)
                 .handle(
                         new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0),
                         request.toByteString(),
@@ -73,7 +73,7 @@ final class RemotingGroupCoordinatorTest {
                 .addTopics(resource("t"))
                 .setWaitMillis(20_000)
                 .build();
-        return call(WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request);
+        return call(WatchMembersRequest.parser(), RemotingRpcMethods.watchMembersHandler(coordinator), request);
     }
 
     private static List<String> memberIds(LeaderFixture.Response response) throws InvalidProtocolBufferException {
@@ -90,7 +90,7 @@ final class RemotingGroupCoordinatorTest {
         assertThat(memberIds(watch("b"))).containsExactly("a", "b");
 
         assertThat(memberIds(waiting)).containsExactly("a", "b");
-        assertThat(members.isConsuming("g", "t")).isTrue();
+        assertThat(coordinator.isConsuming("g", "t")).isTrue();
     }
 
     @Test
@@ -99,7 +99,7 @@ final class RemotingGroupCoordinatorTest {
         watch("b");
         LeaderFixture.Response waiting = watch("a", "a", "b");
 
-        members.notifyOffsetReset("g", "t", Map.of(0, 7L));
+        coordinator.notifyOffsetReset("g", "t", Map.of(0, 7L));
         timers.advance(ONE_MILLI);
 
         SoughtPlaces moved =
@@ -139,40 +139,41 @@ final class RemotingGroupCoordinatorTest {
     void onlyQueuesThatExistAreLocked() throws Exception {
         leader.commit(new CreateTopic(1, "t", 4, Duration.ofDays(3)));
 
-        assertThat(lock("a", "t", 3)).containsExactly(0);
-        assertThat(lock("a", "t", 4)).isEmpty();
-        assertThat(lock("a", "invented", 0)).isEmpty();
+        assertThat(lockOrUnlockQueues("a", "t", 3)).containsExactly(0);
+        assertThat(lockOrUnlockQueues("a", "t", 4)).isEmpty();
+        assertThat(lockOrUnlockQueues("a", "invented", 0)).isEmpty();
         // There may be failed messages any time.
-        assertThat(lock("a", "%RETRY%g", 0)).containsExactly(0);
-        assertThat(lock("a", "%RETRY%g", 1)).isEmpty();
-        assertThat(lock("a", "%RETRY%other", 0)).isEmpty();
+        assertThat(lockOrUnlockQueues("a", "%RETRY%g", 0)).containsExactly(0);
+        assertThat(lockOrUnlockQueues("a", "%RETRY%g", 1)).isEmpty();
+        assertThat(lockOrUnlockQueues("a", "%RETRY%other", 0)).isEmpty();
     }
 
     @Test
     void queueHasOneOwnerUntilItsLockEnds() throws Exception {
         leader.commit(new CreateTopic(1, "t", 4, Duration.ofDays(3)));
-        assertThat(lock("a", false)).containsExactly(0);
-        assertThat(lock("b", false)).isEmpty();
-        assertThat(lock("a", false)).containsExactly(0);
+        assertThat(lockOrUnlockQueues("a", false)).containsExactly(0);
+        assertThat(lockOrUnlockQueues("b", false)).isEmpty();
+        assertThat(lockOrUnlockQueues("a", false)).containsExactly(0);
 
-        lock("b", true);
-        assertThat(lock("b", false)).isEmpty();
-        lock("a", true);
-        assertThat(lock("b", false)).containsExactly(0);
+        lockOrUnlockQueues("b", true);
+        assertThat(lockOrUnlockQueues("b", false)).isEmpty();
+        lockOrUnlockQueues("a", true);
+        assertThat(lockOrUnlockQueues("b", false)).containsExactly(0);
 
         timers.advance(QueueLockTable.LOCK_DURATION.plus(ONE_MILLI));
-        assertThat(lock("a", false)).containsExactly(0);
+        assertThat(lockOrUnlockQueues("a", false)).containsExactly(0);
     }
 
-    private List<Integer> lock(String member, boolean unlock) throws InvalidProtocolBufferException {
-        return lock(member, "t", 3, unlock);
+    private List<Integer> lockOrUnlockQueues(String member, boolean unlock) throws InvalidProtocolBufferException {
+        return lockOrUnlockQueues(member, "t", 3, unlock);
     }
 
-    private List<Integer> lock(String member, String topic, int queueId) throws InvalidProtocolBufferException {
-        return lock(member, topic, queueId, false);
+    private List<Integer> lockOrUnlockQueues(String member, String topic, int queueId)
+            throws InvalidProtocolBufferException {
+        return lockOrUnlockQueues(member, topic, queueId, false);
     }
 
-    private List<Integer> lock(String member, String topic, int queueId, boolean unlock)
+    private List<Integer> lockOrUnlockQueues(String member, String topic, int queueId, boolean unlock)
             throws InvalidProtocolBufferException {
         var request = LockQueuesRequest.newBuilder()
                 .setGroup(resource("g"))
@@ -181,12 +182,12 @@ final class RemotingGroupCoordinatorTest {
                 .addQueues(ClassicQueue.newBuilder().setTopic(resource(topic)).setQueueId(queueId))
                 .build();
         LeaderFixture.Response response =
-                call(LockQueuesRequest.parser(), RemotingRpcMethods.lockQueues(locks), request);
+                call(LockQueuesRequest.parser(), RemotingRpcMethods.lockQueuesHandler(locks), request);
         return LockQueuesResponse.parseFrom(response.bytes().get(0)).getLockedList();
     }
 
     /** Returns whether the call is waiting or was answered with a member list. */
-    private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
+    private boolean isWatchAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
         var request = WatchMembersRequest.newBuilder()
                 .setGroup(resource(group))
                 .setMember(member)
@@ -195,7 +196,7 @@ final class RemotingGroupCoordinatorTest {
                 .setWaitMillis(waitMillis)
                 .build();
         LeaderFixture.Response response =
-                call(WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request);
+                call(WatchMembersRequest.parser(), RemotingRpcMethods.watchMembersHandler(coordinator), request);
         return !response.completed
                 || WatchMembersResponse.parseFrom(response.bytes().get(0))
                                 .getStatus()
@@ -207,13 +208,13 @@ final class RemotingGroupCoordinatorTest {
     void userIsLimitedToAboutHalfOfTheLongPollSlots() throws Exception {
         caller = new AuthenticationResult("greedy", "");
         int accepted = 0;
-        while (accepted < LONG_POLLS_MAX && isAccepted("g", "a", 20_000)) {
+        while (accepted < LONG_POLLS_MAX && isWatchAccepted("g", "a", 20_000)) {
             accepted++;
         }
 
         assertThat(accepted).isBetween(LONG_POLLS_MAX / 2, LONG_POLLS_MAX * 2 / 3);
         caller = new AuthenticationResult("modest", "");
-        assertThat(isAccepted("other", "a", 20_000)).isTrue();
+        assertThat(isWatchAccepted("other", "a", 20_000)).isTrue();
     }
 
     @Test
@@ -221,20 +222,20 @@ final class RemotingGroupCoordinatorTest {
         String longId = "m".repeat(512 * 999); // It counts as 1,000 members.
         caller = new AuthenticationResult("greedy", "");
         int accepted = 0;
-        while (accepted < 100 && isAccepted("g" + accepted, longId, 0)) {
+        while (accepted < 100 && isWatchAccepted("g" + accepted, longId, 0)) {
             accepted++;
         }
 
         assertThat(accepted * 1000)
                 .isBetween(
                         RemotingGroupCoordinator.CONNECTIONS_MAX / 2, RemotingGroupCoordinator.CONNECTIONS_MAX * 2 / 3);
-        assertThat(isAccepted("g0", longId, 0)).isTrue();
+        assertThat(isWatchAccepted("g0", longId, 0)).isTrue();
         caller = new AuthenticationResult("modest", "");
-        assertThat(isAccepted("other", "a", 0)).isTrue();
+        assertThat(isWatchAccepted("other", "a", 0)).isTrue();
 
         timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
         caller = new AuthenticationResult("greedy", "");
-        assertThat(isAccepted("later", longId, 0)).isTrue();
+        assertThat(isWatchAccepted("later", longId, 0)).isTrue();
     }
 
     @Test
@@ -243,17 +244,17 @@ final class RemotingGroupCoordinatorTest {
         String longId = "m".repeat(256 * 999); // Each of its locks counts as 1,000.
         caller = new AuthenticationResult("greedy", "");
         int locked = 0;
-        while (locked < 200 && !lock(longId, "wide", locked).isEmpty()) {
+        while (locked < 200 && !lockOrUnlockQueues(longId, "wide", locked).isEmpty()) {
             locked++;
         }
 
         assertThat(locked * 1000).isBetween(QueueLockTable.LOCKS_MAX / 2, QueueLockTable.LOCKS_MAX * 2 / 3);
         caller = new AuthenticationResult("modest", "");
-        assertThat(lock(longId + "2", "wide", 255)).containsExactly(0);
+        assertThat(lockOrUnlockQueues(longId + "2", "wide", 255)).containsExactly(0);
         caller = new AuthenticationResult("greedy", "");
-        assertThat(lock(longId, "wide", 0)).containsExactly(0);
+        assertThat(lockOrUnlockQueues(longId, "wide", 0)).containsExactly(0);
 
         timers.advance(QueueLockTable.LOCK_DURATION.plusSeconds(1));
-        assertThat(lock(longId, "wide", 254)).containsExactly(0);
+        assertThat(lockOrUnlockQueues(longId, "wide", 254)).containsExactly(0);
     }
 }

@@ -12,7 +12,7 @@ class LogCapacityTest {
     /** Their space comes back by itself; if it did not count, one trim would ask for the next. */
     @Test
     void trimmedSegmentFilesCountAsFreeSpace() {
-        LogCapacity capacity = LogCapacity.freeSpace(
+        LogCapacity capacity = LogCapacity.fromFreeDiskSpace(
                 new ForwardingDisk(new FileSystemDisk()) {
                     @Override
                     public long usableBytes(Path directory) {
@@ -39,7 +39,9 @@ class LogCapacityTest {
     void adviceMentionsTheSizeSettingOnlyIfItLimitsCapacity() {
         LogCapacity disk = (logBytes, spareBytes) -> 1000;
 
-        assertThat(new LogSizeLimit(0, disk).limit()).startsWith("disk full").doesNotContain("raft.maxBytes");
-        assertThat(new LogSizeLimit(100, disk).limit()).contains("raft.maxBytes");
+        assertThat(new LogSizeLimit(0, disk).describeLimit())
+                .startsWith("disk full")
+                .doesNotContain("raft.maxBytes");
+        assertThat(new LogSizeLimit(100, disk).describeLimit()).contains("raft.maxBytes");
     }
 }

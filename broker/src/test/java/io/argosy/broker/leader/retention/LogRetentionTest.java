@@ -52,9 +52,9 @@ class LogRetentionTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
-    private final AtomicLong nanos = new AtomicLong();
+    private final AtomicLong nowNanos = new AtomicLong();
     private final UnreadDeletionMonitor deletionMonitor =
-            new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, nanos::get);
+            new UnreadDeletionMonitor(leader.groupTable, leader.topics, leader.queues::trimCount, nowNanos::get);
 
     private final Set<String> expiredGroups = new HashSet<>();
 
@@ -68,7 +68,7 @@ class LogRetentionTest {
                 leader.messageLog,
                 leader.state,
                 leader.proposer,
-                leader.reserves(capacity, expiredGroups::contains),
+                leader.reserveAllocator(capacity, expiredGroups::contains),
                 (deleted, full, then) -> then.run(),
                 leader.copier(),
                 RetentionConfig.of(capacity, 10 * MESSAGE_BYTES),
@@ -160,7 +160,7 @@ class LogRetentionTest {
                 retention.check();
                 checks++;
             }
-            assertThat(retention.gate().closed()).isEmpty();
+            assertThat(retention.gate().rejectionReason()).isEmpty();
             assertThat(leader.raft.status().logBytes()).isLessThan((long) (0.8 * logBytesMax));
         }
 
@@ -169,7 +169,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void sendsAreThrottledAndThenRejectedWhileNoCheckCanRun() {
+    void sendsAreThrottledAndThenRejectedWhileNoRetentionCheckCanRun() {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(400 * MESSAGE_BYTES);
         retention.check();
@@ -179,9 +179,9 @@ class LogRetentionTest {
         assertThat(retention.gate().bytesLeftDuringTrim()).isEmpty();
         publish(50);
         assertThat(retention.gate().bytesLeftDuringTrim()).isPresent();
-        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
         publish(60);
-        assertThat(retention.gate().closed()).isPresent();
+        assertThat(retention.gate().rejectionReason()).isPresent();
     }
 
     /** @return their tickets */
@@ -209,7 +209,7 @@ class LogRetentionTest {
         return ByteBuffer.allocate(MESSAGE_BYTES).putLong(0, ticket);
     }
 
-    private void assertThatTheStateHas(List<Long> tickets) {
+    private void assertPendingBodiesInStateStore(List<Long> tickets) {
         assertThat(tickets)
                 .allSatisfy(
                         ticket -> assertThat(leader.pendingTable.find(ticket).map(PendingMessage::bytes))
@@ -227,7 +227,7 @@ class LogRetentionTest {
         retention(1 << 30).check();
 
         assertThat(leader.queues.trimIndex()).isEqualTo(last);
-        assertThatTheStateHas(tickets);
+        assertPendingBodiesInStateStore(tickets);
     }
 
     @Test
@@ -237,15 +237,15 @@ class LogRetentionTest {
         long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
         LogRetention retention = retention(logBytesMax);
         retention.check();
-        assertThat(retention.gate().closed()).isPresent();
+        assertThat(retention.gate().rejectionReason()).isPresent();
 
         for (int looks = 0; looks < 100; looks++) {
             retention.check();
             assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax);
         }
 
-        assertThat(retention.gate().closed()).isEmpty();
-        assertThatTheStateHas(tickets);
+        assertThat(retention.gate().rejectionReason()).isEmpty();
+        assertPendingBodiesInStateStore(tickets);
     }
 
     /** @return the first ticket */
@@ -268,12 +268,12 @@ class LogRetentionTest {
                 leader.commit(new StorePendingBatch(now, "", "orders", CompactBatch.of(ByteBuffer.wrap(bytes)))), 0);
     }
 
-    private List<PendingMessage> pendingInLog() {
+    private List<PendingMessage> pendingMessagesInLog() {
         List<PendingMessage> all = new ArrayList<>();
-        leader.pendingTable.scanInLog(
+        leader.pendingTable.scanMessagesInLog(
                 0,
                 Long.MAX_VALUE,
-                message -> all.add(leader.pendingReader.withBytes(message).orElseThrow()));
+                message -> all.add(leader.pendingReader.loadPayload(message).orElseThrow()));
         return all;
     }
 
@@ -293,7 +293,7 @@ class LogRetentionTest {
         for (int i = 0; i < 20; i++) {
             storePendingBatch(200, 16, "host");
         }
-        List<PendingMessage> all = pendingInLog();
+        List<PendingMessage> all = pendingMessagesInLog();
         long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
         LogRetention retention = retention(logBytesMax);
 
@@ -302,7 +302,7 @@ class LogRetentionTest {
             assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax);
         }
 
-        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
         assertThat(all)
                 .hasSize(4000)
                 .allMatch(message -> leader.pendingTable.find(message.ticket()).equals(Optional.of(message)));
@@ -314,7 +314,7 @@ class LogRetentionTest {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         storePendingBatch(200, 16, "host");
         long counted = leader.pendingTable.totals().bytes();
-        long taken = pendingInLog().stream()
+        long taken = pendingMessagesInLog().stream()
                 .mapToLong(message -> message.bytes().remaining())
                 .sum();
         advanceTime(Duration.ofHours(3));
@@ -326,7 +326,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void mostlyFinishedBatchIsCopiedAsItsPendingMessagesOnly() {
+    void onlyTheStillPendingMessagesOfABatchAreCopiedToTheStateStore() {
         createTopic("orders", Duration.ofHours(2));
         long now = leader.nowMillis.get();
         leader.commit(new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED));
@@ -334,7 +334,7 @@ class LogRetentionTest {
         long much = storePendingBatch(30, 16, "host");
         LongStream.range(2, 30).forEach(i -> leader.commit(new CancelPendingMessage(now, little + i, 1)));
         leader.commit(new CancelPendingMessage(now, much, 1));
-        List<PendingMessage> all = pendingInLog();
+        List<PendingMessage> all = pendingMessagesInLog();
         advanceTime(Duration.ofHours(3));
 
         retention(1 << 30).check();
@@ -363,7 +363,7 @@ class LogRetentionTest {
 
         leader.copier().copy(leader.raft.status().lastIndex(), List.of(), 1 << 20, upToIndex -> {});
 
-        assertThat(copyCommands()).map(CopyPendingToStore::count).containsExactly(30, 30, 3, 3, 3);
+        assertThat(copyCommands()).map(CopyPendingToStore::messageCount).containsExactly(30, 30, 3, 3, 3);
     }
 
     /** Else a log whose oldest file waits, and is larger than the room that is left, would be full for ever. */
@@ -384,7 +384,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void trimStopsBeforeWaitingMessagesThatCannotBeReadAndContinuesOnceTheyCan() {
+    void trimStopsBeforeUnreadablePendingMessagesAndContinuesOnceTheyAreReadable() {
         createTopic("orders", Duration.ofHours(2));
         List<Long> tickets = storeHalfMessages(5);
         long first = PendingMessage.logIndexOf(tickets.get(0));
@@ -399,7 +399,7 @@ class LogRetentionTest {
         for (int looks = 0; looks < 20; looks++) {
             retention.check();
         }
-        assertThatTheStateHas(tickets);
+        assertPendingBodiesInStateStore(tickets);
     }
 
     @Test
@@ -477,7 +477,7 @@ class LogRetentionTest {
             retention.check();
 
             assertThat(leader.raft.status().logBytes()).isLessThan(logBytesMax * 9 / 10);
-            assertThat(retention.gate().closed()).isEmpty();
+            assertThat(retention.gate().rejectionReason()).isEmpty();
         }
         assertThat(leader.queues.minOffset(1, 0)).isBetween(400L, 499L);
         assertThat(leader.messages(1, 0)).hasSizeGreaterThan(30);
@@ -539,7 +539,7 @@ class LogRetentionTest {
         retention.check();
 
         assertThat(leader.queues.minOffset(1, 0)).isBetween(10L, 60L);
-        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
     }
 
     @Test
@@ -549,7 +549,7 @@ class LogRetentionTest {
         publish(95);
         leader.raft.pauseCommits();
         retention.check();
-        assertThat(retention.gate().closed())
+        assertThat(retention.gate().rejectionReason())
                 .hasValueSatisfying(reason -> assertThat(reason).startsWith("log full"));
         assertThat(leader.raft.status().diskFull()).isTrue();
 
@@ -558,7 +558,7 @@ class LogRetentionTest {
             retention.check();
         }
 
-        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
         assertThat(leader.raft.status().diskFull()).isFalse();
     }
 
@@ -617,18 +617,18 @@ class LogRetentionTest {
         assertThat(leader.queues.minOffset(1, 0))
                 .as("trimmed up to what is unread")
                 .isEqualTo(5);
-        assertThat(retention.gate().closed(leader.topics.topic(1).orElseThrow()))
+        assertThat(retention.gate().rejectionReason(leader.topics.topic(1).orElseThrow()))
                 .hasValueSatisfying(reason -> assertThat(reason).contains("topic kept", "group slow"));
-        assertThat(retention.gate().closed(leader.topics.topic(2).orElseThrow()))
+        assertThat(retention.gate().rejectionReason(leader.topics.topic(2).orElseThrow()))
                 .isEmpty();
-        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
 
         leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 20));
         for (int i = 0; i < 5; i++) {
             retention.check();
         }
 
-        assertThat(retention.gate().closed(leader.topics.topic(1).orElseThrow()))
+        assertThat(retention.gate().rejectionReason(leader.topics.topic(1).orElseThrow()))
                 .isEmpty();
         assertThat(retention.isShortOfSpace()).isFalse();
     }
@@ -663,7 +663,7 @@ class LogRetentionTest {
 
         retention.check();
 
-        assertThat(retention.gate().closed())
+        assertThat(retention.gate().rejectionReason())
                 .hasValueSatisfying(reason -> assertThat(reason)
                         .contains("log full", "raft.maxBytes", "all topics", "--when-full refuse")
                         .doesNotContain("kept", "slow"));
@@ -722,7 +722,7 @@ class LogRetentionTest {
 
     /** An offset reset, a new consumer group or a change to {@code refuse} leaves such a backlog. */
     @Test
-    void backlogFarAboveItsShareIsSavedIfTheDiskHasRoom() {
+    void backlogFarAboveItsFairShareSurvivesTrimsIfTheDiskHasSpace() {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
@@ -735,10 +735,10 @@ class LogRetentionTest {
             publish(2, 1, MESSAGE_BYTES);
             retention.check();
             retention.check();
-            assertThat(retention.gate().closed()).isEmpty();
+            assertThat(retention.gate().rejectionReason()).isEmpty();
         }
 
-        assertThat(leader.queues.firstInLog(1, 0)).isEqualTo(250);
+        assertThat(leader.queues.firstOffsetInLog(1, 0)).isEqualTo(250);
         assertThat(leader.queues.minOffset(1, 0)).isZero();
     }
 }

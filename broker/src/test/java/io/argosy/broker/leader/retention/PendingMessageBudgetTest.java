@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
 
 final class PendingMessageBudgetTest {
 
-    private static final int BYTES = 10_000;
+    private static final int MESSAGE_BYTES = 10_000;
     /** A log whose quarter holds 64 messages. */
-    private static final int LOG_BYTES = 256 * BYTES;
+    private static final int LOG_BYTES = 256 * MESSAGE_BYTES;
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final LeaderFixture leader = new LeaderFixture(store);
@@ -38,7 +38,7 @@ final class PendingMessageBudgetTest {
     private PendingMessageBudget budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock);
     private PendingReleaseCondition condition = new PendingReleaseCondition.Time(now + 60_000);
 
-    private void raiseLevelTo(Feature feature) {
+    private void raiseFeatureLevelTo(Feature feature) {
         leader.commit(new RaiseFeatureLevel(now, feature.level()));
     }
 
@@ -50,8 +50,8 @@ final class PendingMessageBudgetTest {
     }
 
     private PublishBatch message(String name) {
-        return new PublishBatch.Builder(topic(name).topicId(), 0, now, ClientHash.NONE, 1, BYTES)
-                .add(ByteBuffer.allocate(BYTES), 0, BYTES, 0)
+        return new PublishBatch.Builder(topic(name).topicId(), 0, now, ClientHash.NONE, 1, MESSAGE_BYTES)
+                .add(ByteBuffer.allocate(MESSAGE_BYTES), 0, MESSAGE_BYTES, 0)
                 .build();
     }
 
@@ -63,7 +63,7 @@ final class PendingMessageBudgetTest {
     /** Sends messages until one is rejected, and returns how many were accepted. */
     private int sendUntilRejected(String name) {
         int sent = 0;
-        for (; sent < 500 && budget.problem(topic(name)).isEmpty(); sent++) {
+        for (; sent < 500 && budget.rejectionReason(topic(name)).isEmpty(); sent++) {
             var unused = storePending(name);
         }
         return sent;
@@ -71,27 +71,27 @@ final class PendingMessageBudgetTest {
 
     @Test
     void pendingMessagesAreCappedPerTopicAndSurviveTrimsWithoutBlockingOtherSends() {
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
-        LogRetention retention = leader.retention(LOG_BYTES, 4 * BYTES, (deleted, full, then) -> then.run());
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
+        LogRetention retention = leader.retention(LOG_BYTES, 4 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
 
         assertThat(sendUntilRejected("reminders")).isEqualTo(48);
         for (int i = 0; i < 300; i++) {
             leader.commit(message("payments"));
             retention.check();
-            assertThat(retention.gate().closed()).isEmpty();
+            assertThat(retention.gate().rejectionReason()).isEmpty();
         }
 
-        assertThat(leader.pendingTable.totalsByTopic()).isEqualTo(Map.of(1, new Totals(48, 48 * BYTES)));
+        assertThat(leader.pendingTable.totalsByTopic()).isEqualTo(Map.of(1, new Totals(48, 48 * MESSAGE_BYTES)));
         condition = new PendingReleaseCondition.Commit();
         assertThat(sendUntilRejected("payments")).isEqualTo(12);
-        assertThat(budget.problem(topic("payments")).orElseThrow())
+        assertThat(budget.rejectionReason(topic("payments")).orElseThrow())
                 .contains("topic payments", "delayed and transactional", "share")
                 .doesNotContain("reminders");
     }
 
     @Test
     void numberOfMessagesIsLimitedToo() {
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock, 16);
 
         assertThat(sendUntilRejected("reminders")).isEqualTo(12);
@@ -100,7 +100,7 @@ final class PendingMessageBudgetTest {
 
     @Test
     void oneNamespaceCannotExhaustTheBudgetWithManyTopics() {
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
         int sent = 0;
         for (int i = 0; i < 20; i++) {
@@ -115,7 +115,7 @@ final class PendingMessageBudgetTest {
 
     @Test
     void loweredLimitKeepsPendingMessagesAndRejectsSendsOnlyToTheirTopic() {
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         assertThat(sendUntilRejected("reminders")).isEqualTo(48);
 
         pool = new ReservePool(pool.bytes() / 2, NamespaceReserves.NONE);
@@ -126,7 +126,7 @@ final class PendingMessageBudgetTest {
 
     @Test
     void twoTopicsOrNamespacesAboveTheBudgetLeaveAShareForOthers() {
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         for (int i = 0; i < 2 * 64; i++) {
             var unused = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
         }
@@ -143,12 +143,12 @@ final class PendingMessageBudgetTest {
 
     @Test
     void messagesFromBeforeTheUpgradeCountForNoTopicAndTheTotalsSurviveARestart() {
-        raiseLevelTo(Feature.RESERVES);
+        raiseFeatureLevelTo(Feature.RESERVES);
         long old = storePending("reminders");
         assertThat(sendUntilRejected("reminders")).isEqualTo(63);
         assertThat(leader.pendingTable.totalsByTopic()).isEmpty();
 
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         long recent = storePending("reminders");
         assertThat(sendUntilRejected("reminders")).isEqualTo(11);
         leader.pendingTable.reload(store);
@@ -164,7 +164,7 @@ final class PendingMessageBudgetTest {
 
     @Test
     void onlyAPermanentDeletionOfATopicFreesItsShare() {
-        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        raiseFeatureLevelTo(Feature.PENDING_BY_TOPIC);
         assertThat(sendUntilRejected("purged")).isEqualTo(48);
         assertThat(sendUntilRejected("restorable")).isEqualTo(12);
         leader.commit(new DeleteTopic(now, "purged"));

@@ -61,14 +61,14 @@ class ReserveGateTest {
         return leader.topics.topic(name).orElseThrow();
     }
 
-    private Optional<String> rejection(String name) {
-        return gate.closed().or(() -> gate.closed(topic(name)));
+    private Optional<String> sendRejectionReason(String name) {
+        return gate.rejectionReason().or(() -> gate.rejectionReason(topic(name)));
     }
 
     /** Sends messages until one is rejected, and returns how many were accepted. */
     private int send(String name, int messagesMax) {
         int sent = 0;
-        for (; sent < messagesMax && rejection(name).isEmpty(); sent++) {
+        for (; sent < messagesMax && sendRejectionReason(name).isEmpty(); sent++) {
             leader.commit(new PublishBatch.Builder(
                             topic(name).topicId(), 0, leader.nowMillis.get(), ClientHash.NONE, 1, MESSAGE_BYTES)
                     .add(ByteBuffer.allocate(MESSAGE_BYTES), 0, MESSAGE_BYTES, 0)
@@ -77,22 +77,22 @@ class ReserveGateTest {
         return sent;
     }
 
-    private void read(String name, long below) {
+    private void consumeUpTo(String name, long below) {
         leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", topic(name).topicId(), 0, below));
     }
 
     @Test
     void stalledGroupImmediatelyBlocksSendsToOnlyItsTopicUntilItConsumes() {
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, RESERVE_BYTES);
-        read("ledger", 0);
+        consumeUpTo("ledger", 0);
 
         assertThat(send("ledger", 100)).isEqualTo(10);
-        assertThat(rejection("ledger").orElseThrow())
+        assertThat(sendRejectionReason("ledger").orElseThrow())
                 .contains("topic ledger", "group slow", "reserve of 100000B", "argosy topic alter --reserve");
         assertThat(send("clicks", 100)).isEqualTo(100);
 
-        read("ledger", 4);
-        gate.check();
+        consumeUpTo("ledger", 4);
+        gate.recheckBlockedTopics();
 
         assertThat(send("ledger", 100)).isEqualTo(4);
     }
@@ -101,14 +101,15 @@ class ReserveGateTest {
     void topicWhoseGroupKeepsUpIsNeverRejected() {
         for (int round = 1; round <= 20; round++) {
             assertThat(send("ledger", 9)).isEqualTo(9);
-            read("ledger", 9L * round);
+            consumeUpTo("ledger", 9L * round);
         }
     }
 
     @Test
     void unconsumedTopicRejectsSendsUntilItsFullReservedSpaceIsRaised() {
         assertThat(send("ledger", 100)).isEqualTo(10);
-        assertThat(rejection("ledger").orElseThrow()).contains("no consumer group has read", "start a consumer");
+        assertThat(sendRejectionReason("ledger").orElseThrow())
+                .contains("no consumer group has read", "start a consumer");
 
         setReserve("ledger", 2 * RESERVE_BYTES);
 
@@ -123,7 +124,7 @@ class ReserveGateTest {
 
         restarted.onApplied(leader.raft.entries().subList(0, 1));
 
-        assertThat(restarted.closed(topic("ledger"))).isPresent();
+        assertThat(restarted.rejectionReason(topic("ledger"))).isPresent();
     }
 
     @Test
@@ -132,10 +133,10 @@ class ReserveGateTest {
         setReserve("ledger", RESERVE_BYTES / 2);
 
         for (int i = 0; i < ReserveGate.CHECKS_PER_SCAN; i++) {
-            gate.check();
+            gate.recheckBlockedTopics();
         }
 
-        assertThat(rejection("ledger")).isPresent();
+        assertThat(sendRejectionReason("ledger")).isPresent();
     }
 
     @Test
@@ -153,12 +154,12 @@ class ReserveGateTest {
     }
 
     /** Lets the topic {@code blocker} block the trim of a log of the given size, and returns the rejecting topics. */
-    private List<String> rejectingTopicsAt(int percent, boolean anyReserve) {
+    private List<String> rejectingTopicsAtLogUsage(int percent, boolean anyReserve) {
         logSpace.onLogMeasured(percent, 100);
         logSpace.onTrimPlanned(List.of(backlogs.of(topic("blocker"))), anyReserve, percent / 100.0);
         return leader.topics.all().stream()
                 .map(TopicView::name)
-                .filter(name -> rejection(name).isPresent())
+                .filter(name -> sendRejectionReason(name).isPresent())
                 .toList();
     }
 
@@ -166,21 +167,22 @@ class ReserveGateTest {
     void blockedTrimRejectsSendsToTheBlockingTopicThenUnreservedTopicsThenAll() {
         ReservedTopics.create(leader, "blocker", REFUSE, 0);
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
-        read("blocker", 0);
+        consumeUpTo("blocker", 0);
         send("blocker", 1);
 
-        assertThat(rejectingTopicsAt(84, true)).containsExactly("blocker");
-        assertThat(rejectingTopicsAt(85, false)).containsExactly("blocker");
-        assertThat(rejectingTopicsAt(85, true)).containsExactly("blocker", "clicks");
-        assertThat(rejection("clicks").orElseThrow())
+        assertThat(rejectingTopicsAtLogUsage(84, true)).containsExactly("blocker");
+        assertThat(rejectingTopicsAtLogUsage(85, false)).containsExactly("blocker");
+        assertThat(rejectingTopicsAtLogUsage(85, true)).containsExactly("blocker", "clicks");
+        assertThat(sendRejectionReason("clicks").orElseThrow())
                 .contains("topic clicks", "85%", "only topics with a reserve", "cluster status")
                 .doesNotContain("blocker", "slow");
-        assertThat(rejectingTopicsAt(90, true)).containsExactly("blocker", "clicks", "ledger");
-        assertThat(rejectingTopicsAt(84, true)).containsExactly("blocker", "clicks");
-        assertThat(rejectingTopicsAt(82, true)).containsExactly("blocker");
+        assertThat(rejectingTopicsAtLogUsage(90, true)).containsExactly("blocker", "clicks", "ledger");
+        assertThat(rejectingTopicsAtLogUsage(84, true)).containsExactly("blocker", "clicks");
+        assertThat(rejectingTopicsAtLogUsage(82, true)).containsExactly("blocker");
 
         logSpace.onTrimPlanned(List.of(), true, 0.87);
-        assertThat(rejection("blocker").or(() -> rejection("clicks"))).isEmpty();
+        assertThat(sendRejectionReason("blocker").or(() -> sendRejectionReason("clicks")))
+                .isEmpty();
     }
 
     @Test
@@ -189,20 +191,20 @@ class ReserveGateTest {
                 leader.retention(640 * MESSAGE_BYTES, 10 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
         ReservedTopics.create(leader, "merger", REFUSE, 0);
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
-        read("merger", 0);
+        consumeUpTo("merger", 0);
 
         assertThat(send("merger", 500)).isEqualTo(48);
-        assertThat(rejection("merger").orElseThrow()).contains("group slow", "share of 468KiB");
+        assertThat(sendRejectionReason("merger").orElseThrow()).contains("group slow", "share of 468KiB");
         for (int i = 0; i < 200; i++) {
             assertThat(send("clicks", 4)).isEqualTo(4);
             retention.check();
             assertThat(retention.gate().fullTopics()).isEmpty();
         }
 
-        assertThat(leader.queues.firstInLog(topic("merger").topicId(), 0)).isEqualTo(48);
+        assertThat(leader.queues.firstOffsetInLog(topic("merger").topicId(), 0)).isEqualTo(48);
         assertThat(leader.queues.minOffset(topic("merger").topicId(), 0)).isZero();
-        read("merger", 48);
-        gate.check();
+        consumeUpTo("merger", 48);
+        gate.recheckBlockedTopics();
         assertThat(send("merger", 500)).isEqualTo(48);
     }
 
@@ -215,11 +217,11 @@ class ReserveGateTest {
         for (int i = 0; i < 200; i++) {
             sent += send("shop%" + i % 4, 1);
         }
-        read("bank%events", 0);
+        consumeUpTo("bank%events", 0);
 
         assertThat(sent).isBetween(40, 52);
         assertThat(send("bank%events", 100)).isBetween(9, 14);
-        assertThat(rejection("bank%events").orElseThrow())
+        assertThat(sendRejectionReason("bank%events").orElseThrow())
                 .contains("another namespace")
                 .doesNotContain("shop", "slow");
     }
@@ -228,7 +230,7 @@ class ReserveGateTest {
     void reservationLargerThanThePoolRejectsSendsAtItsReducedSize() {
         assertThat(send("ledger", 1)).isOne();
         pool = new ReservePool(RESERVE_BYTES / 2, NamespaceReserves.NONE);
-        gate.check();
+        gate.recheckBlockedTopics();
 
         assertThat(send("ledger", 100)).isEqualTo(4);
     }

@@ -25,10 +25,10 @@ class ReservePoolTest {
 
     private static final long POOL_BYTES = 1000;
     private static final long TRIM_INDEX = 100;
-    private static final List<String> PREFIXES = List.of("", "a%", "b%");
+    private static final List<String> NAMESPACE_PREFIXES = List.of("", "a%", "b%");
 
     private final List<Topic> topics = new ArrayList<>();
-    private final Map<String, Long> limits = new HashMap<>();
+    private final Map<String, Long> limitsByNamespace = new HashMap<>();
 
     /** A topic and its backlog. By default, a trim up to {@link #TRIM_INDEX} reaches the backlog. */
     private final class Topic {
@@ -39,9 +39,9 @@ class ReservePoolTest {
         long savedBytes;
         long oldestIndex = TRIM_INDEX;
         FullLogPolicy whenFull = DELETE_OLDEST;
-        boolean hasGroup = true;
+        boolean hasConsumerGroup = true;
         boolean deleted;
-        boolean lowerBound;
+        boolean sizeIsLowerBound;
 
         Topic(String name, long unreadBytes) {
             this.name = name;
@@ -63,15 +63,15 @@ class ReservePoolTest {
                     RetentionGracePeriod.NONE,
                     deleted ? 1 : 0,
                     reserveBytes);
-            boolean any = unreadBytes > 0 || lowerBound;
+            boolean any = unreadBytes > 0 || sizeIsLowerBound;
             return new TopicBacklog(
                     view,
                     unreadBytes,
                     unreadBytes,
                     Math.max(0, unreadBytes - savedBytes),
-                    lowerBound,
+                    sizeIsLowerBound,
                     any ? Map.of(0, 0L) : Map.of(),
-                    Optional.of("slow").filter(group -> any && hasGroup),
+                    Optional.of("slow").filter(group -> any && hasConsumerGroup),
                     any ? oldestIndex : TopicBacklog.NOTHING_UNREAD);
         }
     }
@@ -81,7 +81,7 @@ class ReservePoolTest {
     }
 
     private ReserveAllocation allocate(long poolBytes) {
-        return new ReservePool(poolBytes, new NamespaceReserves(Namespaces.of(List.of("a", "b")), limits))
+        return new ReservePool(poolBytes, new NamespaceReserves(Namespaces.of(List.of("a", "b")), limitsByNamespace))
                 .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).savedBytes, 0);
     }
 
@@ -93,13 +93,13 @@ class ReservePoolTest {
         for (int seed = 0; seed < 300; seed++) {
             Random random = new Random(seed);
             topics.clear();
-            limits.clear();
+            limitsByNamespace.clear();
             if (random.nextInt(4) == 0) {
-                limits.put("a", 1L + random.nextInt(300));
+                limitsByNamespace.put("a", 1L + random.nextInt(300));
             }
             for (int left = 1 + random.nextInt(20); left > 0; left--) {
                 long unread = random.nextBoolean() ? 50L * random.nextInt(4) : random.nextInt(1 << random.nextInt(12));
-                Topic topic = new Topic(PREFIXES.get(random.nextInt(3)) + "t" + left, unread);
+                Topic topic = new Topic(NAMESPACE_PREFIXES.get(random.nextInt(3)) + "t" + left, unread);
                 topic.reserveBytes = random.nextInt(6) == 0 ? random.nextInt(600) : 0;
                 topic.whenFull = random.nextInt(4) == 0 ? REFUSE : DELETE_OLDEST;
                 topic.oldestIndex = 1L + random.nextInt(2 * (int) TRIM_INDEX);
@@ -114,7 +114,7 @@ class ReservePoolTest {
         }
     }
 
-    private List<String> risks(double logUsed) {
+    private List<String> describeTopicsAtRisk(double logUsed) {
         return TopicAtRisk.find(allocate(), logUsed).stream()
                 .map(risk -> risk.topic().name() + (risk.isProtected() ? " protected " : " unprotected ")
                         + risk.consequence() + " "
@@ -127,15 +127,15 @@ class ReservePoolTest {
         Topic payments = new Topic("payments", 799);
         new Topic("clicks", 6 * POOL_BYTES);
         new Topic("idle", 0);
-        assertThat(risks(0.7)).containsExactly("clicks unprotected DELETES_UNREAD clicks");
+        assertThat(describeTopicsAtRisk(0.7)).containsExactly("clicks unprotected DELETES_UNREAD clicks");
 
         payments.unreadBytes = 800;
-        assertThat(risks(0.7)).startsWith("payments protected DELETES_UNREAD clicks");
-        assertThat(risks(0.49)).isEmpty();
+        assertThat(describeTopicsAtRisk(0.7)).startsWith("payments protected DELETES_UNREAD clicks");
+        assertThat(describeTopicsAtRisk(0.49)).isEmpty();
 
         payments.unreadBytes = POOL_BYTES + 1;
         payments.whenFull = REFUSE;
-        assertThat(risks(0.5)).startsWith("payments unprotected BLOCKS_TRIM clicks");
+        assertThat(describeTopicsAtRisk(0.5)).startsWith("payments unprotected BLOCKS_TRIM clicks");
     }
 
     @Test
@@ -143,10 +143,10 @@ class ReservePoolTest {
         Topic ledger = new Topic("ledger", 79);
         ledger.whenFull = REFUSE;
         ledger.reserveBytes = 100;
-        assertThat(risks(0.01)).isEmpty();
+        assertThat(describeTopicsAtRisk(0.01)).isEmpty();
 
         ledger.unreadBytes = 80;
-        assertThat(risks(0.01)).containsExactly("ledger protected REJECTS_SENDS ledger");
+        assertThat(describeTopicsAtRisk(0.01)).containsExactly("ledger protected REJECTS_SENDS ledger");
     }
 
     @Test
@@ -157,7 +157,7 @@ class ReservePoolTest {
             for (Topic topic : topics) {
                 if (topic.backlog().topic().rejectsWhenFull() && allocation.isProtected(topic.id)) {
                     excess += Math.max(
-                            0, topic.unreadBytes - (topic.reserveBytes > 0 ? allocation.shareBytes(topic.id) : 0));
+                            0, topic.unreadBytes - (topic.reserveBytes > 0 ? allocation.poolShareBytes(topic.id) : 0));
                 }
             }
             long saved = allocation.planTrim(TRIM_INDEX).topicsToSave().stream()
@@ -171,12 +171,12 @@ class ReservePoolTest {
     }
 
     @Test
-    void topicIsProtectedExactlyUpToItsShare() {
+    void unreadMessagesAreProtectedExactlyUpToTheTopicsShareOfThePool() {
         forRandomTopics(random -> {
             Topic topic = topics.get(random.nextInt(topics.size()));
             topic.whenFull = DELETE_OLDEST;
             topic.deleted = false;
-            long share = allocate().shareBytes(topic.id);
+            long share = allocate().poolShareBytes(topic.id);
 
             for (long unread :
                     new long[] {0, random.nextInt((int) share + 1), share, share + 1, share + 1 + random.nextInt(500)
@@ -185,7 +185,7 @@ class ReservePoolTest {
                 assertThat(allocate().isProtected(topic.id))
                         .as("%d of %d", unread, share)
                         .isEqualTo(unread <= share);
-                assertThat(allocate().shareBytes(topic.id)).isEqualTo(share);
+                assertThat(allocate().poolShareBytes(topic.id)).isEqualTo(share);
             }
         });
     }
@@ -225,9 +225,9 @@ class ReservePoolTest {
     }
 
     @Test
-    void floodTakesNoProtectionFromSmallerBacklogsOfItsNamespaceAndNoneOnceItExceedsThePool() {
+    void growingBacklogEvictsNoSmallerOneInItsNamespaceAndNoneOnceItExceedsThePool() {
         forRandomTopics(random -> {
-            String prefix = PREFIXES.get(random.nextInt(3));
+            String prefix = NAMESPACE_PREFIXES.get(random.nextInt(3));
             ReserveAllocation calm = allocate();
             Topic flood = new Topic(prefix + "flood", 0);
 
@@ -278,8 +278,8 @@ class ReservePoolTest {
         payments.reserveBytes = 600;
         Topic other = new Topic("other", 100);
 
-        assertThat(allocate().shareBytes(other.id)).isEqualTo(400);
-        assertThat(allocate().shareBytes(payments.id)).isEqualTo(900);
+        assertThat(allocate().poolShareBytes(other.id)).isEqualTo(400);
+        assertThat(allocate().poolShareBytes(payments.id)).isEqualTo(900);
     }
 
     @Test
@@ -290,9 +290,9 @@ class ReservePoolTest {
         small.reserveBytes = 200;
         topics.forEach(topic -> topic.whenFull = REFUSE);
 
-        assertThat(allocate(400).shareBytes(large.id)).isEqualTo(300);
-        limits.put("a", 100L);
-        assertThat(allocate(400).shareBytes(small.id)).isEqualTo(25);
+        assertThat(allocate(400).poolShareBytes(large.id)).isEqualTo(300);
+        limitsByNamespace.put("a", 100L);
+        assertThat(allocate(400).poolShareBytes(small.id)).isEqualTo(25);
     }
 
     @Test
@@ -313,7 +313,7 @@ class ReservePoolTest {
     void unconsumedUnreservedRejectWhenFullTopicIsSavedButNeverBlocksTrims() {
         Topic ledger = new Topic("ledger", POOL_BYTES);
         ledger.whenFull = REFUSE;
-        ledger.hasGroup = false;
+        ledger.hasConsumerGroup = false;
         assertThat(names(allocate().planTrim(TRIM_INDEX).topicsToSave())).containsExactly("ledger");
 
         ledger.unreadBytes = 3 * POOL_BYTES;
@@ -326,7 +326,7 @@ class ReservePoolTest {
     @Test
     void messagesOfUnknownSizeCountOnceTheyAreSaved() {
         Topic old = new Topic("old", 0);
-        old.lowerBound = true;
+        old.sizeIsLowerBound = true;
         old.savedBytes = POOL_BYTES;
         assertThat(allocate().isProtected(old.id)).isTrue();
 
@@ -350,18 +350,18 @@ class ReservePoolTest {
     @Test
     void tenThousandTopicsShareThePool() {
         for (int i = 0; i < 10_000; i++) {
-            var unused = new Topic(PREFIXES.get(i % 2) + "t" + i, 1000);
+            var unused = new Topic(NAMESPACE_PREFIXES.get(i % 2) + "t" + i, 1000);
         }
 
         ReserveAllocation allocation = allocate(5_000_000);
 
         assertThat(allocation.usedBytes()).isEqualTo(5_000_000);
         assertThat(topics)
-                .allMatch(topic -> allocation.isProtected(topic.id) == (allocation.shareBytes(topic.id) >= 1000));
+                .allMatch(topic -> allocation.isProtected(topic.id) == (allocation.poolShareBytes(topic.id) >= 1000));
     }
 
     @Test
-    void topicCanSaveItsReserveAndTheFreeOverflowSpaceOrAtLeastItsShare() {
+    void topicMayRetainItsReservationPlusFreeOverflowSpaceOrAtLeastItsFairShare() {
         Topic own = new Topic("own", 700);
         Topic other = new Topic("other", 2100);
         own.whenFull = REFUSE;

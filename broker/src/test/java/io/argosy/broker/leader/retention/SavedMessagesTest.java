@@ -1,7 +1,7 @@
 package io.argosy.broker.leader.retention;
 
-import static io.argosy.broker.leader.retention.TrimFixture.save;
 import static io.argosy.broker.leader.retention.TrimFixture.saveAndTrimAll;
+import static io.argosy.broker.leader.retention.TrimFixture.saveUnreadMessages;
 import static io.argosy.broker.leader.retention.TrimFixture.trim;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,7 +65,7 @@ class SavedMessagesTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private LeaderFixture leader = new LeaderFixture(store);
-    private Executor beforeDeletion = Runnable::run;
+    private Executor deletionExecutor = Runnable::run;
     private LogRetention retention = retention();
     private int sequence;
 
@@ -77,7 +77,7 @@ class SavedMessagesTest {
     }
 
     private LogRetention retention() {
-        return leader.retention(LOG_BYTES_MAX, 10_000, (deleted, full, then) -> beforeDeletion.execute(then));
+        return leader.retention(LOG_BYTES_MAX, 10_000, (deleted, full, then) -> deletionExecutor.execute(then));
     }
 
     private long now() {
@@ -104,7 +104,7 @@ class SavedMessagesTest {
         return leader.commit(batch(QUIET_TOPIC, queueId, 1, messageBytes));
     }
 
-    private CompactBatch compact(int queueId, int messages, int bodyBytes, boolean delayed) {
+    private CompactBatch compactBatch(int queueId, int messages, int bodyBytes, boolean delayed) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[messages * bodyBytes], "host");
         for (int i = 0; i < messages; i++) {
             builder.add(ByteBuffer.allocate(bodyBytes).putInt(0, ++sequence));
@@ -124,13 +124,13 @@ class SavedMessagesTest {
         leader.commit(new PublishMultiQueue(
                 now(),
                 IntStream.range(0, QUEUES)
-                        .mapToObj(queueId -> compact(queueId, 2, bodyBytes, false))
+                        .mapToObj(queueId -> compactBatch(queueId, 2, bodyBytes, false))
                         .toList()));
     }
 
     /** Enqueues a delayed batch of which every second message was canceled. */
-    private void releaseWithGaps(int queueId, int messages, int bodyBytes) {
-        CompactBatch batch = compact(queueId, messages, bodyBytes, true);
+    private void enqueuePartlyCanceledDelayedBatch(int queueId, int messages, int bodyBytes) {
+        CompactBatch batch = compactBatch(queueId, messages, bodyBytes, true);
         long ticket = PendingMessage.ticket(leader.commit(new StorePendingBatch(now(), "", "quiet", batch)), 0);
         for (int i = 0; i < messages; i += 2) {
             leader.commit(new CancelPendingMessage(now(), ticket + i, QUIET_TOPIC));
@@ -151,11 +151,11 @@ class SavedMessagesTest {
         for (long sent = 0; sent < bytes; sent += 4000) {
             leader.commit(batch(BUSY_TOPIC, 0, 1, 4000));
             retention.check();
-            assertThat(retention.gate().closed()).isEmpty();
+            assertThat(retention.gate().rejectionReason()).isEmpty();
         }
     }
 
-    private void checkAfter(Duration time) {
+    private void advanceTimeAndCheckRetention(Duration time) {
         leader.nowMillis.addAndGet(time.toMillis());
         retention.check();
         retention.check();
@@ -172,7 +172,7 @@ class SavedMessagesTest {
                 .toList();
     }
 
-    private int storedRows() {
+    private int savedMessageRowCount() {
         int[] rows = {0};
         store.scan(Family.SAVED, new byte[0], new byte[] {(byte) 0xff}, (key, value) -> ++rows[0] > 0);
         return rows[0];
@@ -196,11 +196,11 @@ class SavedMessagesTest {
             switch (random.nextInt(5)) {
                 case 0 -> leader.commit(batch(QUIET_TOPIC, queueId, 3, 30));
                 case 1 -> {
-                    ByteBuffer payload = compact(queueId, 3, 8, false).bytes();
+                    ByteBuffer payload = compactBatch(queueId, 3, 8, false).bytes();
                     leader.raft.propose(payload, LogEntry.crcOf(payload), result -> {});
                 }
                 case 2 -> publishToAllQueues(8);
-                case 3 -> releaseWithGaps(queueId, 4, random.nextBoolean() ? 8 : 200);
+                case 3 -> enqueuePartlyCanceledDelayedBatch(queueId, 4, random.nextBoolean() ? 8 : 200);
                 default -> sendAtomically(queueId);
             }
             for (int each = 0; each < QUEUES; each++) {
@@ -224,7 +224,7 @@ class SavedMessagesTest {
         assertThat(leader.queues.minOffset(BUSY_TOPIC, 0)).isPositive();
         expected.forEach((queueId, all) -> {
             assertThat(messages(queueId)).isEqualTo(all);
-            assertThat(leader.queues.firstInLog(QUIET_TOPIC, queueId)).isEqualTo(all.size());
+            assertThat(leader.queues.firstOffsetInLog(QUIET_TOPIC, queueId)).isEqualTo(all.size());
             StoredMessage last = all.get(all.size() - 1);
             assertThat(leader.queues.offsetAt(QUIET_TOPIC, queueId, last.timestampMillis()))
                     .isEqualTo(all.stream()
@@ -243,19 +243,19 @@ class SavedMessagesTest {
 
         saveAndTrimAll(leader);
 
-        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isBetween(10_000L, 12_000L);
+        assertThat(leader.state.savedMessages().bytesOf(QUIET_TOPIC)).isBetween(10_000L, 12_000L);
         assertThat(messages(0)).hasSize(20);
         assertThat(messages(1)).isEmpty();
     }
 
     @Test
     void batchWithCanceledMessagesIsNotSavedOncePerRange() {
-        releaseWithGaps(0, 100, 1000);
+        enqueuePartlyCanceledDelayedBatch(0, 100, 1000);
 
         saveAndTrimAll(leader);
 
         assertThat(messages(0)).hasSize(50);
-        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isBetween(50_000L, 65_000L);
+        assertThat(leader.state.savedMessages().bytesOf(QUIET_TOPIC)).isBetween(50_000L, 65_000L);
     }
 
     @Test
@@ -279,7 +279,7 @@ class SavedMessagesTest {
         saveAndTrimAll(leader);
         long last = leader.raft.status().lastIndex();
 
-        assertThat(save(leader, last, Long.MAX_VALUE)).isEqualTo(last);
+        assertThat(saveUnreadMessages(leader, last, Long.MAX_VALUE)).isEqualTo(last);
 
         assertThat(leader.raft.status().lastIndex()).isEqualTo(last);
     }
@@ -303,17 +303,17 @@ class SavedMessagesTest {
         leader.raft.pauseCommits();
         leader.proposer.propose(batch(BUSY_TOPIC, 0, 1, 100), outcome -> {});
         leader.proposer.propose(batch(QUIET_TOPIC, 0, 1, 100), outcome -> {});
-        save(leader, first, Long.MAX_VALUE);
+        saveUnreadMessages(leader, first, Long.MAX_VALUE);
         leader.raft.resumeCommits();
 
         trim(leader, first + 2);
         assertThat(leader.queues.trimIndex()).isEqualTo(first);
-        trim(leader, save(leader, first + 1, Long.MAX_VALUE));
+        trim(leader, saveUnreadMessages(leader, first + 1, Long.MAX_VALUE));
         assertThat(leader.queues.trimIndex()).isEqualTo(first + 1);
         saveAndTrimAll(leader);
 
         assertThat(messages(0)).hasSize(2);
-        assertThat(storedRows()).isEqualTo(3);
+        assertThat(savedMessageRowCount()).isEqualTo(3);
     }
 
     @Test
@@ -322,7 +322,7 @@ class SavedMessagesTest {
                 IntStream.range(0, 20).mapToObj(i -> publish(i % 2, 1000)).toList();
         List<StoredMessage> before = messages(1);
 
-        long clearUpTo = save(leader, indexes.get(19), 5000);
+        long clearUpTo = saveUnreadMessages(leader, indexes.get(19), 5000);
         assertThat(clearUpTo).isEqualTo(indexes.get(4));
         trim(leader, indexes.get(19));
         assertThat(leader.queues.trimIndex()).isEqualTo(clearUpTo);
@@ -331,11 +331,11 @@ class SavedMessagesTest {
         saveAndTrimAll(leader);
 
         assertThat(messages(1)).isEqualTo(before);
-        assertThat(storedRows()).isEqualTo(20);
+        assertThat(savedMessageRowCount()).isEqualTo(20);
     }
 
     private void loseAndRegainLeadershipBeforeEachDeletion() {
-        beforeDeletion = deletion -> {
+        deletionExecutor = deletion -> {
             leader.raft.setLeader(false);
             leader.raft.setLeader(true);
             deletion.run();
@@ -351,24 +351,24 @@ class SavedMessagesTest {
         retention.check();
         assertThat(leader.queues.trimIndex()).isZero();
 
-        beforeDeletion = Runnable::run;
+        deletionExecutor = Runnable::run;
         retention.check();
         assertThat(leader.queues.trimIndex()).isPositive();
     }
 
     @Test
-    void releaseThatWasPlannedInAnEarlierTermIsPlannedAgain() {
+    void savedMessageDeletionPlannedInAnEarlierTermIsPlannedAgain() {
         publish(0, 100);
         fillBusyTopic(LOG_BYTES_MAX);
-        assertThat(storedRows()).isOne();
+        assertThat(savedMessageRowCount()).isOne();
         loseAndRegainLeadershipBeforeEachDeletion();
 
-        checkAfter(RETENTION.plusHours(1));
-        assertThat(storedRows()).isOne();
+        advanceTimeAndCheckRetention(RETENTION.plusHours(1));
+        assertThat(savedMessageRowCount()).isOne();
 
-        beforeDeletion = Runnable::run;
-        checkAfter(Duration.ofMinutes(1));
-        assertThat(storedRows()).isZero();
+        deletionExecutor = Runnable::run;
+        advanceTimeAndCheckRetention(Duration.ofMinutes(1));
+        assertThat(savedMessageRowCount()).isZero();
     }
 
     @Test
@@ -390,7 +390,7 @@ class SavedMessagesTest {
 
         retention.check();
         leader.raft.resumeCommits();
-        checkAfter(Duration.ofSeconds(10));
+        advanceTimeAndCheckRetention(Duration.ofSeconds(10));
 
         assertThat(leader.queues.trimIndex()).isGreaterThanOrEqualTo(index);
         assertThat(messages(0)).hasSize(1);
@@ -399,24 +399,24 @@ class SavedMessagesTest {
     @Test
     void rejectedSaveCommandStopsTheTrimBeforeItsMessages() {
         long index = publish(0, 100);
-        leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
+        leader.raft.rejectProposalsWith(new ProposeResult.NotLeader(Optional.empty()));
 
-        assertThat(save(leader, index, Long.MAX_VALUE)).isEqualTo(index - 1);
+        assertThat(saveUnreadMessages(leader, index, Long.MAX_VALUE)).isEqualTo(index - 1);
     }
 
     @Test
     void repeatedCommandHasNoEffectEvenAfterItsMessagesWereReleased() {
         publish(0, 100);
-        save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
+        saveUnreadMessages(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
         SaveMessages save = commands(Command.Kind.SAVE, SaveMessages::decode).get(0);
         saveAndTrimAll(leader);
-        long bytes = leader.state.saved().totalBytes();
+        long bytes = leader.state.savedMessages().totalBytes();
 
         assertThat(leader.commit(save, Boolean.class)).isFalse();
-        assertThat(leader.state.saved().totalBytes()).isEqualTo(bytes);
+        assertThat(leader.state.savedMessages().totalBytes()).isEqualTo(bytes);
 
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 1));
-        checkAfter(Duration.ofSeconds(5));
+        advanceTimeAndCheckRetention(Duration.ofSeconds(5));
         assertThat(leader.commit(save, Boolean.class)).isFalse();
         assertThat(messages(0)).isEmpty();
     }
@@ -427,19 +427,19 @@ class SavedMessagesTest {
         publish(0, 100);
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 0));
         leader.raft.makeUnreadableUpTo(index);
-        while (retention.gate().closed().isEmpty()) {
+        while (retention.gate().rejectionReason().isEmpty()) {
             leader.commit(batch(BUSY_TOPIC, 0, 1, 4000));
             retention.check();
         }
 
         assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
-        assertThat(retention.gate().closed().orElseThrow())
+        assertThat(retention.gate().rejectionReason().orElseThrow())
                 .contains("unreadable log entry")
                 .doesNotContain("quiet");
         PreTrimCopier copier = leader.copier();
         copier.copy(
                 index,
-                leader.reserves(LogCapacity.fixed(1 << 20), group -> false)
+                leader.reserveAllocator(LogCapacity.fixed(1 << 20), group -> false)
                         .refresh()
                         .backlogs(),
                 1 << 20,
@@ -450,31 +450,31 @@ class SavedMessagesTest {
         seek("g", 0, 1);
         IntStream.range(0, 10).forEach(i -> retention.check());
 
-        assertThat(retention.gate().closed()).isEmpty();
+        assertThat(retention.gate().rejectionReason()).isEmpty();
         assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L);
     }
 
     @Test
-    void readMessagesAreReleasedWithoutATrim() {
+    void consumedSavedMessagesAreDeletedWithoutATrim() {
         IntStream.range(0, 5).forEach(i -> leader.commit(batch(QUIET_TOPIC, 0, 2, 100)));
         saveAndTrimAll(leader);
-        long bytes = leader.state.saved().bytesOf(QUIET_TOPIC);
+        long bytes = leader.state.savedMessages().bytesOf(QUIET_TOPIC);
 
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 5));
-        checkAfter(Duration.ofSeconds(5));
+        advanceTimeAndCheckRetention(Duration.ofSeconds(5));
         assertThat(leader.queues.minOffset(QUIET_TOPIC, 0)).isEqualTo(4);
-        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isEqualTo(bytes * 3 / 5);
-        assertThat(storedRows()).isEqualTo(3);
+        assertThat(leader.state.savedMessages().bytesOf(QUIET_TOPIC)).isEqualTo(bytes * 3 / 5);
+        assertThat(savedMessageRowCount()).isEqualTo(3);
 
         seek("g", 0, 8);
-        checkAfter(Duration.ofSeconds(5));
-        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isEqualTo(bytes / 5);
+        advanceTimeAndCheckRetention(Duration.ofSeconds(5));
+        assertThat(leader.state.savedMessages().bytesOf(QUIET_TOPIC)).isEqualTo(bytes / 5);
 
         seek("g", 0, 10);
-        checkAfter(Duration.ofSeconds(5));
+        advanceTimeAndCheckRetention(Duration.ofSeconds(5));
         assertThat(leader.queues.minOffset(QUIET_TOPIC, 0)).isEqualTo(10);
-        assertThat(leader.state.saved().bytesByTopic()).isEmpty();
-        assertThat(storedRows()).isZero();
+        assertThat(leader.state.savedMessages().bytesByTopic()).isEmpty();
+        assertThat(savedMessageRowCount()).isZero();
     }
 
     @Test
@@ -484,12 +484,12 @@ class SavedMessagesTest {
         publish(0, 100);
         saveAndTrimAll(leader);
 
-        checkAfter(Duration.ofDays(2).plusMinutes(1));
+        advanceTimeAndCheckRetention(Duration.ofDays(2).plusMinutes(1));
         assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L);
 
-        checkAfter(Duration.ofDays(1));
+        advanceTimeAndCheckRetention(Duration.ofDays(1));
         assertThat(messages(0)).isEmpty();
-        assertThat(storedRows()).isZero();
+        assertThat(savedMessageRowCount()).isZero();
     }
 
     @Test
@@ -501,20 +501,20 @@ class SavedMessagesTest {
         leader.commit(new MarkRestored(now(), 1000, Optional.empty()));
 
         fillBusyTopic(LOG_BYTES_MAX);
-        checkAfter(Duration.ofHours(23));
+        advanceTimeAndCheckRetention(Duration.ofHours(23));
         assertThat(messages(0)).hasSize(1);
         assertThat(messages(1)).hasSize(1);
-        assertThat(storedRows()).isEqualTo(2);
+        assertThat(savedMessageRowCount()).isEqualTo(2);
 
-        checkAfter(Duration.ofHours(2));
-        assertThat(storedRows()).isZero();
+        advanceTimeAndCheckRetention(Duration.ofHours(2));
+        assertThat(savedMessageRowCount()).isZero();
     }
 
     @Test
     void trimByAgeSavesNothing() {
         publish(0, 100);
 
-        checkAfter(RETENTION.plusMinutes(1));
+        advanceTimeAndCheckRetention(RETENTION.plusMinutes(1));
 
         assertThat(messages(0)).isEmpty();
         assertThat(commands(Command.Kind.SAVE, SaveMessages::decode)).isEmpty();
@@ -530,21 +530,21 @@ class SavedMessagesTest {
         trim(leader, leader.raft.status().lastIndex());
         IntStream.range(0, 20).forEach(i -> publish(0, LOG_BYTES_MAX / 100));
 
-        checkAfter(Duration.ofMinutes(1));
+        advanceTimeAndCheckRetention(Duration.ofMinutes(1));
         assertThat(messages(0)).hasSize(21);
 
         fillBusyTopic(LOG_BYTES_MAX);
         // The topic is protected again once the trims have left few enough of its messages.
         assertThat(leader.queues.minOffset(QUIET_TOPIC, 0)).isGreaterThan(10);
-        assertThat(leader.state.saved().totalBytes()).isLessThanOrEqualTo(LOG_BYTES_MAX / 10);
+        assertThat(leader.state.savedMessages().totalBytes()).isLessThanOrEqualTo(LOG_BYTES_MAX / 10);
     }
 
     @Test
     void offsetResetToBeforeTheSavedMessagesSavesTheEarlierOnesToo() {
         IntStream.range(0, 4).forEach(i -> publish(0, 100));
         leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 2));
-        save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
-        assertThat(leader.state.saved().find(QUIET_TOPIC, 0).map(SavedQueue::firstOffset))
+        saveUnreadMessages(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
+        assertThat(leader.state.savedMessages().find(QUIET_TOPIC, 0).map(SavedQueue::firstOffset))
                 .contains(2L);
 
         seek("g", 0, 1);
@@ -554,7 +554,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void purgingATopicDeletesItsSavedMessagesAndFreesTheTrim() {
+    void purgingATopicDeletesItsSavedMessagesAndUnblocksTheTrim() {
         publish(0, 100);
         saveAndTrimAll(leader);
         long next = publish(0, 100);
@@ -563,8 +563,8 @@ class SavedMessagesTest {
         trim(leader, next);
 
         assertThat(leader.queues.trimIndex()).isEqualTo(next);
-        assertThat(leader.state.saved().queues()).isEmpty();
-        assertThat(storedRows()).isZero();
+        assertThat(leader.state.savedMessages().queues()).isEmpty();
+        assertThat(savedMessageRowCount()).isZero();
     }
 
     @Test

@@ -63,8 +63,8 @@ final class StalledBackupRetentionTest {
 
     private List<String> rejectingTopics() {
         return leader.topics.all().stream()
-                .filter(topic -> retention.gate().closed().isPresent()
-                        || retention.gate().closed(topic).isPresent())
+                .filter(topic -> retention.gate().rejectionReason().isPresent()
+                        || retention.gate().rejectionReason(topic).isPresent())
                 .map(TopicView::name)
                 .toList();
     }
@@ -76,7 +76,7 @@ final class StalledBackupRetentionTest {
         send("clicks", 200);
 
         int payments = topic("payments").topicId();
-        assertThat(leader.queues.firstInLog(payments, 0)).isEqualTo(9);
+        assertThat(leader.queues.firstOffsetInLog(payments, 0)).isEqualTo(9);
         assertThat(leader.queues.minOffset(payments, 0)).isZero();
         assertThat(leader.state.backup().current().gaps()).hasSize(1);
     }
@@ -92,7 +92,7 @@ final class StalledBackupRetentionTest {
     }
 
     @Test
-    void backlogReachedOnlyByAFullLogTrimCausesNoRejectedSend() {
+    void backlogThatIsTrimmedOnlyWhenTheLogIsFullCausesNoRejectedSend() {
         send("clicks", 20);
         send("ledger", 15);
 

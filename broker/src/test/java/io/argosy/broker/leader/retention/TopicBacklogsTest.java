@@ -93,13 +93,13 @@ class TopicBacklogsTest {
         return entry.frameBytes();
     }
 
-    private void raiseLevel() {
+    private void raiseFeatureLevel() {
         apply(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
     }
 
     private TopicBacklog backlog(int topicId) {
         TopicBacklog backlog =
-                backlogs.of(state.topics().topicOrDeleted(topicId).orElseThrow());
+                backlogs.of(state.topics().topicIncludingDeleted(topicId).orElseThrow());
         assertThat(backlogs.measureAll()).contains(backlog);
         return backlog;
     }
@@ -123,12 +123,12 @@ class TopicBacklogsTest {
         return apply(plainBatch(topicId, queueId, ClientHash.NONE, bodyBytes));
     }
 
-    private CompactBatch compact(int topicId, int queueId, int bodyBytes) {
+    private CompactBatch compactBatch(int topicId, int queueId, int bodyBytes) {
         byte[] batch = CompactBatches.batch(0, queueId, 1, "m".repeat(bodyBytes));
         return CompactBatch.of(CompactBatches.command(batch, now, topicId));
     }
 
-    private void progress(String group, int topicId, int queueId, ProgressChange... changes) {
+    private void applyConsumerProgress(String group, int topicId, int queueId, ProgressChange... changes) {
         GroupQueueKey queue = new GroupQueueKey(group, topicId, queueId);
         apply(new UpdateConsumerProgress(
                 now,
@@ -138,18 +138,18 @@ class TopicBacklogsTest {
 
     @Test
     void everyMessageOfATopicWithoutConsumerGroupsIsUnread() {
-        raiseLevel();
+        raiseFeatureLevel();
         long firstIndex = log.size() + 1L;
         long bytes = send(ORDERS_ID, 0, 10, 20)
                 + send(ORDERS_ID, 2, 70_000)
-                + apply(compact(ORDERS_ID, 2, 300).bytes());
+                + apply(compactBatch(ORDERS_ID, 2, 300).bytes());
 
         TopicBacklog orders = backlog(ORDERS_ID);
 
         assertThat(List.of(orders.storedBytes(), orders.unreadBytes(), orders.unreadLogBytes()))
                 .containsOnly(bytes);
         assertThat(state.queues().appendedBytes(ORDERS_ID)).isEqualTo(bytes);
-        assertThat(orders.lowerBound()).isFalse();
+        assertThat(orders.sizesAreLowerBounds()).isFalse();
         assertThat(orders.firstUnreadOffsets()).isEqualTo(Map.of(0, 0L, 2, 0L));
         assertThat(orders.oldestUnreadLogIndex()).isEqualTo(firstIndex);
         assertThat(orders.slowestGroup()).isEmpty();
@@ -159,15 +159,15 @@ class TopicBacklogsTest {
 
     @Test
     void slowestUnexpiredGroupDeterminesEachQueueBacklog() {
-        raiseLevel();
+        raiseFeatureLevel();
         long first = send(ORDERS_ID, 0, 100);
         long second = send(ORDERS_ID, 0, 200);
         long other = send(ORDERS_ID, 1, 400);
-        progress("fast", ORDERS_ID, 0, new ProgressChange.Opened(2));
-        progress("fast", ORDERS_ID, 1, new ProgressChange.Opened(1));
+        applyConsumerProgress("fast", ORDERS_ID, 0, new ProgressChange.Opened(2));
+        applyConsumerProgress("fast", ORDERS_ID, 1, new ProgressChange.Opened(1));
         assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
 
-        progress("slow", ORDERS_ID, 0, new ProgressChange.PullCommitted(1));
+        applyConsumerProgress("slow", ORDERS_ID, 0, new ProgressChange.PullCommitted(1));
 
         assertThat(backlog(ORDERS_ID).unreadBytes())
                 .as("queue 1 is not started")
@@ -182,32 +182,33 @@ class TopicBacklogsTest {
 
     @Test
     void partlyReadBatchCountsByItsUnreadMessages() {
-        raiseLevel();
+        raiseFeatureLevel();
         long bytes = send(ORDERS_ID, 0, 100, 100, 100, 100);
 
-        progress("billing", ORDERS_ID, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
+        applyConsumerProgress("billing", ORDERS_ID, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
 
         assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(bytes / 4, within(1L));
     }
 
     @Test
     void multiQueueEntryIsDividedAmongItsQueues() {
-        raiseLevel();
+        raiseFeatureLevel();
         long bytes = 0;
         for (int i = 0; i < 100; i++) {
-            bytes += apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 0, 10), compact(ORDERS_ID, 1, 1010))));
+            bytes += apply(new PublishMultiQueue(
+                    now, List.of(compactBatch(ORDERS_ID, 0, 10), compactBatch(ORDERS_ID, 1, 1010))));
         }
         assertThat(backlog(ORDERS_ID).unreadBytes()).isBetween(bytes - 100, bytes);
 
-        progress("billing", ORDERS_ID, 0, new ProgressChange.Opened(100));
-        progress("billing", ORDERS_ID, 1, new ProgressChange.Opened(70));
+        applyConsumerProgress("billing", ORDERS_ID, 0, new ProgressChange.Opened(100));
+        applyConsumerProgress("billing", ORDERS_ID, 1, new ProgressChange.Opened(70));
 
         assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(30 * (bytes / 200 + 500), within(60L));
     }
 
     @Test
     void duplicatesCountAsStoredBytesButNotAsBacklog() {
-        raiseLevel();
+        raiseFeatureLevel();
         ClientHash client = ClientHash.of("producer");
         long first = apply(plainBatch(ORDERS_ID, 0, client, 5000));
 
@@ -219,7 +220,7 @@ class TopicBacklogsTest {
 
     @Test
     void atomicSendCountsEachMessageForItsOwnTopic() {
-        raiseLevel();
+        raiseFeatureLevel();
         var send = new ConditionalEnqueue.AtomicSend(
                 List.of(new QueueTarget(ORDERS_ID, 0, 1), new QueueTarget(CLICKS_ID, 1, 1)), List.of());
 
@@ -232,7 +233,7 @@ class TopicBacklogsTest {
 
     @Test
     void pendingMessagesCountAsStoredImmediatelyAndAsBacklogOnceEnqueued() {
-        raiseLevel();
+        raiseFeatureLevel();
         PublishBatch messages = plainBatch(ORDERS_ID, 0, ClientHash.NONE, 500);
         long held = apply(new StorePendingMessages(now, List.of(new PendingReleaseCondition.Commit()), messages, ""));
         long ticket = PendingMessage.ticket(log.size(), 0);
@@ -248,10 +249,10 @@ class TopicBacklogsTest {
 
     @Test
     void canceledMessageOfAReleasedCompactBatchIsNotUnread() {
-        raiseLevel();
+        raiseFeatureLevel();
         long[] due = {now + 5, now + 5, now + 5, now + 5};
         CompactBatch batch =
-                CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, due), now, ORDERS_ID));
+                CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, due), now, ORDERS_ID));
         long held = apply(new StorePendingBatch(now, "", "orders", batch));
         long ticket = PendingMessage.ticket(log.size(), 0);
         apply(new CancelPendingMessage(now, ticket + 1, ORDERS_ID));
@@ -265,14 +266,14 @@ class TopicBacklogsTest {
 
     @Test
     void deadLettersAreUnreadUntilTheyAreRedriven() {
-        raiseLevel();
+        raiseFeatureLevel();
         apply(new CreateTopic(now, "%DLQ%billing", 1, LONG_RETENTION));
         int dlq = CLICKS_ID + 1;
         ProgressChange[] delivery = {
             new ProgressChange.Opened(0), new ProgressChange.Leased(0, 1, new Lease(1, now + 9, 5, "c", 0, false))
         };
         send(ORDERS_ID, 0, 300);
-        progress("billing", ORDERS_ID, 0, delivery);
+        applyConsumerProgress("billing", ORDERS_ID, 0, delivery);
 
         long deadLetterBytes = apply(new ConditionalEnqueue(
                 now, new LeasedMessage("billing", ORDERS_ID, 0, 0, 5), plainBatch(dlq, 0, ClientHash.NONE, 300)));
@@ -280,7 +281,7 @@ class TopicBacklogsTest {
         assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
         assertThat(backlog(dlq).unreadBytes()).isEqualTo(deadLetterBytes);
 
-        progress("%REDRIVE%billing", dlq, 0, delivery);
+        applyConsumerProgress("%REDRIVE%billing", dlq, 0, delivery);
         var redrive =
                 new ConditionalEnqueue.RedriveToGroup("billing", new LeasedMessage("%REDRIVE%billing", dlq, 0, 0, 5));
         long redriven = apply(new ConditionalEnqueue(now, redrive, plainBatch(ORDERS_ID, 0, ClientHash.NONE, 300)));
@@ -292,7 +293,7 @@ class TopicBacklogsTest {
 
     @Test
     void expiredMessagesAreStoredUntilTheLogIsTrimmed() {
-        raiseLevel();
+        raiseFeatureLevel();
         long bytes = send(CLICKS_ID, 0, 1000) + send(CLICKS_ID, 0, 1000);
         now += Duration.ofHours(2).toMillis();
 
@@ -305,21 +306,21 @@ class TopicBacklogsTest {
     }
 
     @Test
-    void sizesAreLowerBoundsWhileMessagesFromBeforeLevel16Remain() {
-        apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 3, 500))));
+    void sizesAreLowerBoundsWhileMessagesFromBeforeFeatureLevel16Remain() {
+        apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_ID, 3, 500))));
         long oldIndex = log.size();
         assertThat(backlog(ORDERS_ID).storedBytes()).isZero();
         assertThat(backlog(ORDERS_ID).hasUnread()).isTrue();
-        raiseLevel();
+        raiseFeatureLevel();
 
-        long bytes = apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 3, 100))));
+        long bytes = apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_ID, 3, 100))));
 
         assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(bytes);
-        assertThat(backlog(ORDERS_ID).lowerBound()).isTrue();
-        assertThat(backlog(CLICKS_ID).lowerBound()).isFalse();
+        assertThat(backlog(ORDERS_ID).sizesAreLowerBounds()).isTrue();
+        assertThat(backlog(CLICKS_ID).sizesAreLowerBounds()).isFalse();
         apply(new TrimLog(now, oldIndex));
         assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(bytes);
-        assertThat(backlog(ORDERS_ID).lowerBound()).isFalse();
+        assertThat(backlog(ORDERS_ID).sizesAreLowerBounds()).isFalse();
     }
 
     @Test
@@ -343,7 +344,7 @@ class TopicBacklogsTest {
 
     @Test
     void deletedTopicIsMeasuredWhileItCanBeRestored() {
-        raiseLevel();
+        raiseFeatureLevel();
         long bytes = send(ORDERS_ID, 0, 100);
 
         apply(new DeleteTopic(now, "orders", now + 1000));
@@ -354,12 +355,13 @@ class TopicBacklogsTest {
 
     @Test
     void appendsAndUnchangedBacklogsDoNotReadTheStore() {
-        raiseLevel();
+        raiseFeatureLevel();
         IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS_ID, queueId, 100));
         long before = backlog(ORDERS_ID).unreadBytes();
         long visited = store.visitedRows();
 
-        long bytes = send(ORDERS_ID, 1, 100) + apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 2, 100))));
+        long bytes =
+                send(ORDERS_ID, 1, 100) + apply(new PublishMultiQueue(now, List.of(compactBatch(ORDERS_ID, 2, 100))));
 
         assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(before + bytes);
         assertThat(store.visitedRows()).isEqualTo(visited);
@@ -367,7 +369,7 @@ class TopicBacklogsTest {
 
     @Test
     void onlySlowBacklogMeasurementsAreCached() {
-        raiseLevel();
+        raiseFeatureLevel();
         long[] nanos = {0, 0};
         LongSupplier clock = () -> nanos[0] += nanos[1];
         TopicBacklogs timed = new TopicBacklogs(state, expiredGroups::contains, clock);
@@ -398,7 +400,7 @@ class TopicBacklogsTest {
                 applyRandomEntry(random, 1 + random.nextInt(1 + random.nextInt(topics)));
             }
             if (round == 3) {
-                raiseLevel();
+                raiseFeatureLevel();
             } else if (round > 6 && random.nextInt(3) == 0) {
                 apply(new TrimLog(now, log.size() - random.nextInt(600)));
             }
@@ -434,16 +436,18 @@ class TopicBacklogsTest {
         int queueId = random.nextInt(QUEUES);
         switch (random.nextInt(6)) {
             case 0 -> send(topicId, queueId, random.nextInt(100), random.nextInt(2000));
-            case 1 -> apply(compact(topicId, queueId, 1 + random.nextInt(2000)).bytes());
+            case 1 ->
+                apply(compactBatch(topicId, queueId, 1 + random.nextInt(2000)).bytes());
             case 2 -> {
                 long end = state.queues().maxOffset(topicId, queueId);
-                progress("group" + random.nextInt(2), topicId, queueId, new ProgressChange.PullCommitted(end / 2));
+                applyConsumerProgress(
+                        "group" + random.nextInt(2), topicId, queueId, new ProgressChange.PullCommitted(end / 2));
             }
             default ->
                 apply(new PublishMultiQueue(
                         now,
                         Collections.nCopies(1 + random.nextInt(3), topicId).stream()
-                                .map(id -> compact(id, random.nextInt(QUEUES), 1 + random.nextInt(500)))
+                                .map(id -> compactBatch(id, random.nextInt(QUEUES), 1 + random.nextInt(500)))
                                 .toList()));
         }
     }

@@ -11,11 +11,11 @@ public final class TrimFixture {
 
     /** Saves all unread and pending messages, trims the whole log, and deletes the trimmed entries. */
     public static void saveAndTrimAll(LeaderFixture leader) {
-        trim(leader, save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE));
+        trim(leader, saveUnreadMessages(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE));
     }
 
     /** Saves the unread messages of all topics, and returns the index up to which the log can be trimmed. */
-    static long save(LeaderFixture leader, long upToIndex, long bytesMax) {
+    static long saveUnreadMessages(LeaderFixture leader, long upToIndex, long bytesMax) {
         long[] clearUpTo = {-1};
         leader.copier().copy(upToIndex, backlogs(leader), bytesMax, index -> clearUpTo[0] = index);
         return clearUpTo[0];

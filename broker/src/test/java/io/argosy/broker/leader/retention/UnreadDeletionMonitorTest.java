@@ -26,12 +26,12 @@ class UnreadDeletionMonitorTest {
     private static final int ORDERS_ID = 1;
     private static final int INVOICES_ID = 2;
 
-    private final AtomicLong nanos = new AtomicLong();
+    private final AtomicLong nowNanos = new AtomicLong();
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private final UnreadDeletionMonitor monitor = monitor(nanos::get);
+    private final UnreadDeletionMonitor monitor = monitor(nowNanos::get);
 
     private UnreadDeletionMonitor monitor(LongSupplier nanoClock) {
-        return new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, nanoClock);
+        return new UnreadDeletionMonitor(leader.groupTable, leader.topics, leader.queues::trimCount, nanoClock);
     }
 
     @BeforeEach
@@ -61,7 +61,7 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void leaderWarnsAtOnceAndThenHourlyWhileDeletionsContinue() {
+    void leaderWarnsImmediatelyAndThenHourlyWhileDeletionsContinue() {
         startReading("slow", 0);
         assertThat(monitor.scan(true)).as("nothing was deleted").isZero();
 
@@ -70,7 +70,7 @@ class UnreadDeletionMonitorTest {
             publishAndDelete(ORDERS_ID, 2);
             publishAndDelete(INVOICES_ID, 1);
             warnings += monitor.scan(true);
-            nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+            nowNanos.addAndGet(Duration.ofMinutes(1).toNanos());
         }
 
         assertThat(warnings)
@@ -110,10 +110,10 @@ class UnreadDeletionMonitorTest {
     }
 
     @Test
-    void belowLevel17ARestartedReplicaCountsOnlyNewDeletionsOfATopic() {
+    void belowFeatureLevel17ARestartedReplicaCountsOnlyNewDeletionsOfATopic() {
         publishAndDelete(ORDERS_ID, 100);
-        leader.progress.reload(leader.store);
-        UnreadDeletionMonitor restarted = monitor(nanos::get);
+        leader.groupTable.reload(leader.store);
+        UnreadDeletionMonitor restarted = monitor(nowNanos::get);
         restarted.scan(true);
         assertThat(restarted.hasLoadedCounts()).isTrue();
         assertThat(restarted.topicLosses()).isEmpty();
@@ -127,7 +127,7 @@ class UnreadDeletionMonitorTest {
     @Test
     void slowScanIsRepeatedOnlyAfterAPause() {
         UnreadDeletionMonitor slow =
-                monitor(() -> nanos.addAndGet(Duration.ofMillis(100).toNanos()));
+                monitor(() -> nowNanos.addAndGet(Duration.ofMillis(100).toNanos()));
         publishAndDelete(ORDERS_ID, 1);
         slow.scan(true);
         publishAndDelete(ORDERS_ID, 1);
@@ -135,7 +135,7 @@ class UnreadDeletionMonitorTest {
         slow.scan(true);
         assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(1L);
 
-        nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+        nowNanos.addAndGet(Duration.ofSeconds(5).toNanos());
         slow.scan(true);
         assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(2L);
     }

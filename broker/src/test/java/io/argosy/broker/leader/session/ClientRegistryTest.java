@@ -28,21 +28,21 @@ class ClientRegistryTest {
 
     private static final int MEMORY_BYTES = 1 << 20;
 
-    private final AtomicLong nanos = new AtomicLong();
+    private final AtomicLong nowNanos = new AtomicLong();
     private final LeaderMemoryBudget.Account memory = new LeaderMemoryBudget(MEMORY_BYTES).of(Category.SUBSCRIPTIONS);
-    private final ClientRegistry clients = new ClientRegistry(0, nanos::get, memory);
+    private final ClientRegistry clients = new ClientRegistry(0, nowNanos::get, memory);
     private final List<String> goneClients = new ArrayList<>();
     private final Object firstConnection = new Object();
     private final Object secondConnection = new Object();
 
     ClientRegistryTest() {
-        clients.onGone(goneClients::add);
+        clients.onDeparted(goneClients::add);
         clients.onBecameLeader();
     }
 
     private void advanceTime(int seconds) {
         for (int i = 0; i < seconds; i++) {
-            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            nowNanos.addAndGet(Duration.ofSeconds(1).toNanos());
             clients.expire();
         }
     }
@@ -115,17 +115,17 @@ class ClientRegistryTest {
                 .extracting(ClientDescription::clientId, ClientDescription::group, ClientDescription::departure)
                 .containsExactlyInAnyOrder(
                         tuple("c1", "billing", ClientDescription.DepartureKind.NONE),
-                        tuple("c1", "own", ClientDescription.DepartureKind.GOODBYE));
+                        tuple("c1", "own", ClientDescription.DepartureKind.GRACEFUL));
     }
 
     @Test
     void leaderLearnsTheUserOfEachClient() {
-        ClientRegistry elsewhere = new ClientRegistry(0, nanos::get, memory);
+        ClientRegistry elsewhere = new ClientRegistry(0, nowNanos::get, memory);
         elsewhere.touch(SHOP_CLIENT);
         elsewhere.touch(OTHER_USER_CLIENT);
-        clients.merge(elsewhere.report(true));
+        clients.merge(elsewhere.buildReport(true));
         elsewhere.onTermination(OTHER_USER_CLIENT);
-        clients.merge(elsewhere.report(false));
+        clients.merge(elsewhere.buildReport(false));
 
         assertThat(goneClients).containsExactly(OTHER_USER_CLIENT);
         assertThat(clients.alive(SHOP_CLIENT)).isTrue();
@@ -165,7 +165,7 @@ class ClientRegistryTest {
     void staleActivityReportDoesNotReviveADisconnectedClient() {
         clients.touch("c1", firstConnection);
         clients.onConnectionEnded("c1", firstConnection);
-        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        nowNanos.addAndGet(Duration.ofSeconds(1).toNanos());
 
         clients.merge(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1").setAgeMillis(999))
@@ -261,12 +261,12 @@ class ClientRegistryTest {
 
         Leader(int memoryBytes) {
             memory = new LeaderMemoryBudget(memoryBytes).of(Category.SUBSCRIPTIONS);
-            leaderRegistry = new ClientRegistry(0, nanos::get, memory);
+            leaderRegistry = new ClientRegistry(0, nowNanos::get, memory);
             leaderRegistry.onBecameLeader();
         }
 
         ClientReport deliverReport(boolean everything) {
-            ClientReport report = clients.report(everything);
+            ClientReport report = clients.buildReport(everything);
             leaderRegistry.merge(report);
             return report;
         }
@@ -291,7 +291,7 @@ class ClientRegistryTest {
         subscribe("c1", 3, "a = ");
         assertThat(leader.deliverReport(true).getSeen(0).getSubscriptionsCount())
                 .isEqualTo(3);
-        nanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
+        nowNanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 3, "a = ");
@@ -336,9 +336,9 @@ class ClientRegistryTest {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 1, "a = ");
         leader.deliverReport(true);
-        nanos.addAndGet(ClientRegistry.EXPIRY.toNanos() - 1);
+        nowNanos.addAndGet(ClientRegistry.EXPIRY.toNanos() - 1);
         clients.touch("c1");
-        nanos.addAndGet(1);
+        nowNanos.addAndGet(1);
         leader.leaderRegistry.expire();
         assertThat(leader.leaderRegistry.alive("c1")).isFalse();
 
@@ -350,20 +350,22 @@ class ClientRegistryTest {
     @Test
     void identicalSubscriptionListsAndFiltersAreInterned() {
         subscribe("c1", 100, "a = ");
-        long one = memory.bytes();
+        long one = memory.categoryBytes();
         assertThat(one).isPositive();
 
         for (int i = 2; i < 100; i++) {
             subscribe("c" + i, 100, "a = ");
         }
-        assertThat(memory.bytes()).isEqualTo(one);
+        assertThat(memory.categoryBytes()).isEqualTo(one);
         subscribe("other", 99, "a = ");
-        assertThat(memory.bytes()).as("another list of the same filters").isBetween(one + 1, one + one / 2);
+        assertThat(memory.categoryBytes())
+                .as("another list of the same filters")
+                .isBetween(one + 1, one + one / 2);
 
         clients.onPublishTopics("c1", List.of("t"));
-        nanos.addAndGet(ClientRegistry.EXPIRY.toNanos());
+        nowNanos.addAndGet(ClientRegistry.EXPIRY.toNanos());
         clients.expire();
-        assertThat(memory.bytes()).isZero();
+        assertThat(memory.categoryBytes()).isZero();
     }
 
     /** A filter that is not known may want anything: no message may be passed over. */
@@ -373,12 +375,12 @@ class ClientRegistryTest {
         subscribe("small", 1, "a = ");
         subscribe("large", 200, "b = ");
         leader.deliverReport(true);
-        nanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
+        nowNanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
         assertThat(leader.filters()).isEmpty();
-        assertThat(leader.memory.bytes()).isBetween(1L, 2_000L);
+        assertThat(leader.memory.categoryBytes()).isBetween(1L, 2_000L);
 
         leader.memory.release(MEMORY_BYTES);
-        nanos.addAndGet(ClientRegistry.REPORT_REFRESH.toNanos());
+        nowNanos.addAndGet(ClientRegistry.REPORT_REFRESH_INTERVAL.toNanos());
         clients.touch("large");
         clients.touch("small");
         leader.deliverReport(false);
@@ -390,7 +392,7 @@ class ClientRegistryTest {
     @Test
     void largeSubscriptionListsAreDeferredToLaterReports() {
         ClientRegistry many =
-                new ClientRegistry(0, nanos::get, new LeaderMemoryBudget(1 << 30).of(Category.SUBSCRIPTIONS));
+                new ClientRegistry(0, nowNanos::get, new LeaderMemoryBudget(1 << 30).of(Category.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
             many.onActivity(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
@@ -403,8 +405,8 @@ class ClientRegistryTest {
         Set<String> told = new HashSet<>();
         int reports = 0;
         while (told.size() < 100) {
-            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
-            ClientReport report = many.report(reports == 0);
+            nowNanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            ClientReport report = many.buildReport(reports == 0);
             reports++;
             assertThat(report.getSerializedSize()).isLessThan(1_200_000);
             assertThat(report.getSeenList())
@@ -415,7 +417,7 @@ class ClientRegistryTest {
                     .forEach(seen -> told.add(seen.getClientId()));
         }
         assertThat(reports).isBetween(2, 5);
-        assertThat(many.report(false).getSeenList()).isEmpty();
+        assertThat(many.buildReport(false).getSeenList()).isEmpty();
     }
 
     private static final ClientLibraryInfo GO_LIBRARY = new ClientLibraryInfo("GO", "5.1.0", "10.0.0.7:41234", "shop");
@@ -428,14 +430,14 @@ class ClientRegistryTest {
 
     @Test
     void clientListIncludesActivityOnOtherReplicas() {
-        ClientRegistry follower = new ClientRegistry(2, nanos::get, memory);
+        ClientRegistry follower = new ClientRegistry(2, nowNanos::get, memory);
         follower.onActivity("p1", ClientKind.PRODUCER, "");
         follower.onSubscriptions("p1", List.of());
         follower.onPublishTopics("p1", List.of("orders"));
         follower.onLibraryInfo("p1", GO_LIBRARY);
 
-        clients.merge(follower.report(true));
-        nanos.addAndGet(Duration.ofSeconds(3).toNanos());
+        clients.merge(follower.buildReport(true));
+        nowNanos.addAndGet(Duration.ofSeconds(3).toNanos());
 
         ClientDescription seen = singleClient(clients);
         assertThat(seen.type()).isEqualTo(ClientKind.PRODUCER);
@@ -459,8 +461,8 @@ class ClientRegistryTest {
         assertThat(clients.list("", 10, ""))
                 .extracting(ClientDescription::clientId, ClientDescription::departure)
                 .containsExactly(
-                        tuple("c1", ClientDescription.DepartureKind.GOODBYE),
-                        tuple("c2", ClientDescription.DepartureKind.SILENCE));
+                        tuple("c1", ClientDescription.DepartureKind.GRACEFUL),
+                        tuple("c2", ClientDescription.DepartureKind.DISCONNECTED));
         assertThat(clients.list("", 10, "g1"))
                 .singleElement()
                 .satisfies(client -> assertThat(client.sinceDisconnect()).isEqualTo(Duration.ofMinutes(10)));
@@ -495,7 +497,7 @@ class ClientRegistryTest {
         clients.touch("c1", firstConnection);
         clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
-        assertThat(singleClient(clients).departure()).isEqualTo(ClientDescription.DepartureKind.SILENCE);
+        assertThat(singleClient(clients).departure()).isEqualTo(ClientDescription.DepartureKind.DISCONNECTED);
 
         clients.onBecameLeader();
 
@@ -524,12 +526,12 @@ class ClientRegistryTest {
             subscribe(ClientKey.of("greedy", "c" + i), 5, "a" + i + " = ");
         }
         leader.deliverReport(true);
-        long ofGreedy = leader.memory.bytes();
+        long ofGreedy = leader.memory.categoryBytes();
 
         subscribe(ClientKey.of("modest", "c"), 20, "b = ");
         leader.deliverReport(false);
 
         assertThat(ofGreedy).isBetween(90_000L, 100_000L);
-        assertThat(leader.memory.bytes()).isGreaterThan(ofGreedy + 10_000);
+        assertThat(leader.memory.categoryBytes()).isGreaterThan(ofGreedy + 10_000);
     }
 }

@@ -36,25 +36,25 @@ import org.junit.jupiter.api.Test;
 final class QueueAssignmentCoordinatorTest {
 
     private static final Duration ONE_MILLI = Duration.ofMillis(1);
-    private static final int READERS_OF_ALL_MAX = QueueAssignmentCoordinator.MEMBERS_MAX + 10;
+    private static final int TOTAL_MEMBERS_MAX = QueueAssignmentCoordinator.MEMBERS_MAX + 10;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
     private final FakeLeadership leadership = new FakeLeadership();
     private final Set<String> groups = new HashSet<>();
-    private boolean logHasAllSharers = true;
+    private boolean allGroupsAreLogged = true;
     private AuthenticationResult caller = AuthenticationResult.NONE;
     private final QueueAssignmentCoordinator coordinator = new QueueAssignmentCoordinator(
             leader.topics,
             new QueueAssignmentCoordinator.ConsumerGroupAccess(
-                    () -> List.copyOf(groups), () -> logHasAllSharers, (group, sink, action) -> {
+                    () -> List.copyOf(groups), () -> allGroupsAreLogged, (group, sink, action) -> {
                         groups.add(group);
                         action.run();
                     }),
             new TopicAccessChecker(leader.topics, ALLOW_ALL),
             leadership,
             timers,
-            READERS_OF_ALL_MAX);
+            TOTAL_MEMBERS_MAX);
 
     @BeforeEach
     void becomeLeader() {
@@ -79,7 +79,7 @@ final class QueueAssignmentCoordinatorTest {
     private LeaderFixture.Response send(ByteString request) {
         LeaderFixture.Response response = new LeaderFixture.Response();
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
-        LeaderRpcHandler.parsing(ShareQueuesRequest.parser(), new AssignmentHandler(coordinator))
+        LeaderRpcHandler.withRequestParser(ShareQueuesRequest.parser(), new AssignmentHandler(coordinator))
                 .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, response);
         timers.advance(ONE_MILLI);
         return response;
@@ -90,23 +90,23 @@ final class QueueAssignmentCoordinatorTest {
         return TestProtos.parse(ShareQueuesResponse.parser(), response.bytes().get(0));
     }
 
-    private static List<Integer> queues(LeaderFixture.Response response) {
+    private static List<Integer> assignedQueues(LeaderFixture.Response response) {
         assertOk(response(response).getStatus());
         return response(response).getQueuesList();
     }
 
     @Test
     void queueIsReassignedOnlyAfterItsOwnerReleasesIt() {
-        assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
+        assertThat(assignedQueues(poll("a"))).containsExactly(0, 1, 2, 3);
         LeaderFixture.Response first = poll("a", 0, 1, 2, 3);
         assertThat(first.completed).isFalse();
 
         LeaderFixture.Response second = poll("b");
-        assertThat(queues(first)).containsExactly(0, 1);
+        assertThat(assignedQueues(first)).containsExactly(0, 1);
         assertThat(second.completed).isFalse();
 
         LeaderFixture.Response third = poll("a", 0, 1);
-        assertThat(queues(second)).containsExactly(2, 3);
+        assertThat(assignedQueues(second)).containsExactly(2, 3);
         assertThat(third.completed).isFalse();
     }
 
@@ -119,7 +119,7 @@ final class QueueAssignmentCoordinatorTest {
         assertThat(response.completed).isFalse();
         timers.advance(Duration.ofMillis(200));
 
-        assertThat(queues(response)).containsExactly(0, 1, 2, 3);
+        assertThat(assignedQueues(response)).containsExactly(0, 1, 2, 3);
     }
 
     @Test
@@ -127,10 +127,10 @@ final class QueueAssignmentCoordinatorTest {
         poll("a");
         LeaderFixture.Response response = poll("a", 0, 1, 2, 3);
 
-        alter(6, TopicPermission.READ_WRITE);
+        alterTopic(6, TopicPermission.READ_WRITE);
         timers.advance(ONE_MILLI);
 
-        assertThat(queues(response)).containsExactly(0, 1, 2, 3, 4, 5);
+        assertThat(assignedQueues(response)).containsExactly(0, 1, 2, 3, 4, 5);
     }
 
     @Test
@@ -145,12 +145,12 @@ final class QueueAssignmentCoordinatorTest {
         leader.commit(new CreateTopic(2, "later", 2, Duration.ofDays(3)));
         timers.advance(ONE_MILLI);
 
-        assertThat(queues(response)).containsExactly(0, 1);
+        assertThat(assignedQueues(response)).containsExactly(0, 1);
     }
 
     @Test
     void unreadableTopicAssignsNoQueues() {
-        alter(4, TopicPermission.WRITE);
+        alterTopic(4, TopicPermission.WRITE);
 
         assertThat(response(poll("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
     }
@@ -185,14 +185,14 @@ final class QueueAssignmentCoordinatorTest {
         LeaderFixture.Response other = poll("b");
         assertThat(other.completed).isFalse();
         timers.advance(Duration.ofSeconds(3));
-        assertThat(queues(other)).isEmpty();
+        assertThat(assignedQueues(other)).isEmpty();
 
         LeaderFixture.Response waits = poll("b");
         assertThat(waits.completed).isFalse();
         // All queues have a reader now: the one without may have its share.
-        assertThat(queues(poll("c", 2, 3))).containsExactly(2);
+        assertThat(assignedQueues(poll("c", 2, 3))).containsExactly(2);
         assertThat(poll("c", 2).completed).isFalse();
-        assertThat(queues(waits)).containsExactly(3);
+        assertThat(assignedQueues(waits)).containsExactly(3);
     }
 
     @Test
@@ -200,18 +200,18 @@ final class QueueAssignmentCoordinatorTest {
         leadership.becomeLeader(2, 1);
         timers.advance(ONE_MILLI);
 
-        assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
+        assertThat(assignedQueues(poll("a"))).containsExactly(0, 1, 2, 3);
     }
 
     @Test
     void unloggedGroupWaitsForMembersAfterFailoverFromAnOlderVersion() {
-        logHasAllSharers = false;
+        allGroupsAreLogged = false;
         leadership.becomeLeader(2, 1);
         timers.advance(ONE_MILLI);
 
         assertThat(poll("a").completed).isFalse();
         timers.advance(QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT));
-        assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
+        assertThat(assignedQueues(poll("a"))).containsExactly(0, 1, 2, 3);
     }
 
     @Test
@@ -224,7 +224,7 @@ final class QueueAssignmentCoordinatorTest {
 
         assertThat(rejected.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(rejected.getStatus().getMessage()).contains("billing").contains("1000 consumers");
-        assertThat(queues(poll(ShareQueuesRequest.newBuilder()
+        assertThat(assignedQueues(poll(ShareQueuesRequest.newBuilder()
                         .setGroup("billing")
                         .setTopic("orders")
                         .setMember("member-1")
@@ -238,17 +238,17 @@ final class QueueAssignmentCoordinatorTest {
         ShareQueuesRequest.Builder request =
                 ShareQueuesRequest.newBuilder().setTopic("orders").setMember("a");
         caller = new AuthenticationResult("greedy", "");
-        for (int i = 0; i < READERS_OF_ALL_MAX / 2; i++) {
+        for (int i = 0; i < TOTAL_MEMBERS_MAX / 2; i++) {
             poll(request.setGroup("g" + i / 10).setMember("m" + i));
         }
 
         assertThat(response(poll(request.setGroup("more"))).getStatus().getMessage())
                 .contains("user 'greedy' has used up its share");
         caller = new AuthenticationResult("modest", "");
-        assertThat(queues(poll(request.setGroup("other")))).hasSize(4);
+        assertThat(assignedQueues(poll(request.setGroup("other")))).hasSize(4);
     }
 
-    private void alter(int queues, TopicPermission permission) {
+    private void alterTopic(int queues, TopicPermission permission) {
         leader.commit(new ConfigureTopic(
                 1, "orders", TestSettings.topic(Optional.empty(), Optional.of(permission), OptionalInt.of(queues))));
     }

@@ -19,21 +19,21 @@ import org.junit.jupiter.api.Test;
 final class QueueRebalancerTest {
 
     private static final int QUEUES = 8;
-    private static final Duration LEASE = Duration.ofSeconds(8);
-    private static final Duration STEP = Duration.ofMillis(10);
+    private static final Duration LEASE_DURATION = Duration.ofSeconds(8);
+    private static final Duration TIME_STEP = Duration.ofMillis(10);
 
     private final ManualTimers timers = new ManualTimers();
     private final List<Member> members = new ArrayList<>();
     private Random random = new Random(1);
-    private QueueRebalancer leader = new QueueRebalancer(timers, QUEUES, true, () -> {});
-    private int queues = QUEUES;
+    private QueueRebalancer rebalancer = new QueueRebalancer(timers, QUEUES, true, () -> {});
+    private int queueCount = QUEUES;
 
     /** Reads what it may, puts down what it must, and asks again. */
     private final class Member {
         private final String name;
         private final BitSet ownedQueues = new BitSet();
         /** How often a queue came or went. */
-        private int changes;
+        private int ownershipChangeCount;
 
         private long sequence;
         private long leaseEndNanos;
@@ -63,7 +63,7 @@ final class QueueRebalancerTest {
             };
             schedule(
                     20,
-                    () -> leader.poll(
+                    () -> rebalancer.poll(
                             new QueueRebalancer.MemberRequest(
                                     name, "", asked, Strategy.STICKY, held, Duration.ofSeconds(2)),
                             response));
@@ -80,12 +80,12 @@ final class QueueRebalancerTest {
             if (dead || asked != sequence) {
                 return;
             }
-            leaseEndNanos = sentNanos + LEASE.toNanos();
+            leaseEndNanos = sentNanos + LEASE_DURATION.toNanos();
             BitSet unwanted = (BitSet) ownedQueues.clone();
             unwanted.andNot(mine);
             int before = ownedQueues.cardinality();
             ownedQueues.or(mine);
-            changes += ownedQueues.cardinality() - before + unwanted.cardinality();
+            ownershipChangeCount += ownedQueues.cardinality() - before + unwanted.cardinality();
             if (unwanted.isEmpty()) {
                 poll();
             } else {
@@ -110,8 +110,8 @@ final class QueueRebalancerTest {
     }
 
     private void advanceTime(Duration time) {
-        for (Duration passed = Duration.ZERO; passed.compareTo(time) < 0; passed = passed.plus(STEP)) {
-            timers.advance(STEP);
+        for (Duration passed = Duration.ZERO; passed.compareTo(time) < 0; passed = passed.plus(TIME_STEP)) {
+            timers.advance(TIME_STEP);
             members.forEach(Member::checkLease);
             BitSet read = new BitSet();
             for (Member member : members) {
@@ -131,10 +131,10 @@ final class QueueRebalancerTest {
                 .toArray();
     }
 
-    private void newLeader() {
-        QueueRebalancer before = leader;
-        QueueRebalancer next = new QueueRebalancer(timers, queues, false, () -> {});
-        leader = next;
+    private void failOver() {
+        QueueRebalancer before = rebalancer;
+        QueueRebalancer next = new QueueRebalancer(timers, queueCount, false, () -> {});
+        rebalancer = next;
         before.close();
         timers.schedule(
                 QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT).toNanos(), next::endGracePeriod);
@@ -147,14 +147,15 @@ final class QueueRebalancerTest {
         Member second = new Member("b");
         advanceTime(Duration.ofSeconds(1));
         assertThat(queueCounts()).containsExactly(4, 4);
-        int before = first.changes + second.changes;
+        int before = first.ownershipChangeCount + second.ownershipChangeCount;
 
         Member third = new Member("c");
         advanceTime(Duration.ofSeconds(1));
 
         assertThat(queueCounts()).containsExactly(2, 3, 3);
-        assertThat(first.changes + second.changes - before).isEqualTo(2);
-        assertThat(third.changes).isEqualTo(2);
+        assertThat(first.ownershipChangeCount + second.ownershipChangeCount - before)
+                .isEqualTo(2);
+        assertThat(third.ownershipChangeCount).isEqualTo(2);
     }
 
     @Test
@@ -167,7 +168,7 @@ final class QueueRebalancerTest {
 
         leaves.dead = true;
         leaves.ownedQueues.clear();
-        leader.leave("b", leaves.sequence + 1);
+        rebalancer.leave("b", leaves.sequence + 1);
         advanceTime(Duration.ofMillis(500));
         assertThat(queueCounts()).containsExactly(4, 4);
 
@@ -181,13 +182,14 @@ final class QueueRebalancerTest {
         Member first = new Member("a");
         Member second = new Member("b");
         advanceTime(Duration.ofSeconds(1));
-        int before = first.changes + second.changes;
+        int before = first.ownershipChangeCount + second.ownershipChangeCount;
 
-        leader.resize(QUEUES + 4);
+        rebalancer.resize(QUEUES + 4);
         advanceTime(Duration.ofMillis(500));
 
         assertThat(queueCounts()).containsExactly(6, 6);
-        assertThat(first.changes + second.changes - before).isEqualTo(4);
+        assertThat(first.ownershipChangeCount + second.ownershipChangeCount - before)
+                .isEqualTo(4);
     }
 
     @Test
@@ -196,13 +198,14 @@ final class QueueRebalancerTest {
         Member second = new Member("b");
         Member third = new Member("c");
         advanceTime(Duration.ofSeconds(1));
-        int before = first.changes + second.changes + third.changes;
+        int before = first.ownershipChangeCount + second.ownershipChangeCount + third.ownershipChangeCount;
 
-        newLeader();
+        failOver();
         advanceTime(Duration.ofSeconds(15));
 
         assertThat(queueCounts()).containsExactly(2, 3, 3);
-        assertThat(first.changes + second.changes + third.changes).isEqualTo(before);
+        assertThat(first.ownershipChangeCount + second.ownershipChangeCount + third.ownershipChangeCount)
+                .isEqualTo(before);
     }
 
     @Test
@@ -212,7 +215,7 @@ final class QueueRebalancerTest {
         advanceTime(Duration.ofSeconds(1));
 
         silent.dead = true;
-        newLeader();
+        failOver();
         advanceTime(Duration.ofSeconds(7));
         assertThat(other.ownedQueues.cardinality()).isEqualTo(4);
 
@@ -245,7 +248,7 @@ final class QueueRebalancerTest {
         }
 
         @Override
-        default boolean cancelled() {
+        default boolean isCancelled() {
             return false;
         }
 
@@ -254,7 +257,7 @@ final class QueueRebalancerTest {
     }
 
     private void poll(String member, long sequence, BitSet held, Consumer<BitSet> responses) {
-        leader.poll(
+        rebalancer.poll(
                 new QueueRebalancer.MemberRequest(member, "", sequence, Strategy.STICKY, held, Duration.ofSeconds(2)),
                 new Response() {
                     @Override
@@ -275,8 +278,8 @@ final class QueueRebalancerTest {
         for (int seed = 0; seed < 60; seed++) {
             random = new Random(seed);
             members.clear();
-            queues = 1 + random.nextInt(20);
-            leader = new QueueRebalancer(timers, queues, true, () -> {});
+            queueCount = 1 + random.nextInt(20);
+            rebalancer = new QueueRebalancer(timers, queueCount, true, () -> {});
             for (int step = 0; step < 25; step++) {
                 injectFault("member-" + seed + "-" + step);
                 advanceTime(Duration.ofMillis(random.nextInt(4_000)));
@@ -288,7 +291,7 @@ final class QueueRebalancerTest {
             members.forEach(member -> read.or(member.ownedQueues));
             assertThat(read.stream().toArray())
                     .as("seed %d", seed)
-                    .isEqualTo(IntStream.range(0, queues).toArray());
+                    .isEqualTo(IntStream.range(0, queueCount).toArray());
             int[] counts = queueCounts();
             assertThat(counts[counts.length - 1] - counts[0])
                     .as("seed %d", seed)
@@ -302,17 +305,17 @@ final class QueueRebalancerTest {
     private void injectFault(String name) {
         List<Member> living = members.stream().filter(member -> !member.dead).toList();
         switch (random.nextInt(6)) {
-            case 0 -> newLeader();
+            case 0 -> failOver();
             case 1 -> {
-                queues += random.nextInt(3);
-                leader.resize(queues);
+                queueCount += random.nextInt(3);
+                rebalancer.resize(queueCount);
             }
             case 2 -> living.stream().findAny().ifPresent(member -> member.dead = true);
             case 3 ->
                 living.stream().reduce((earlier, later) -> later).ifPresent(member -> {
                     member.dead = true;
                     member.ownedQueues.clear();
-                    leader.leave(member.name, ++member.sequence);
+                    rebalancer.leave(member.name, ++member.sequence);
                 });
             default -> new Member(name);
         }

@@ -65,7 +65,7 @@ class CompactPendingMessagesTest {
     private ResourceAuthorizer authorizer = ALLOW_ALL;
 
     private Outcome<Long> send(long sequence, long... dueMillis) {
-        return publish(CompactBatches.pending(9, QUEUE, sequence, dueMillis));
+        return publish(CompactBatches.pendingBatch(9, QUEUE, sequence, dueMillis));
     }
 
     private Outcome<Long> publish(byte[] batch) {
@@ -101,9 +101,9 @@ class CompactPendingMessagesTest {
         TransactionResolver resolver = new TransactionResolver(
                 "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, work::add);
         Response response = new Response();
-        LeaderRpcHandler.parsing(
+        LeaderRpcHandler.withRequestParser(
                         EndTransactionsRequest.parser(),
-                        ProducerRpcMethods.endTransactions(new EndTransactionProcessor(
+                        ProducerRpcMethods.endTransactionsHandler(new EndTransactionProcessor(
                                 resolver, new TopicAccessChecker(leader.topics, authorizer))))
                 .handle(CALLER, request.build().toByteString(), response);
         while (!work.isEmpty()) {
@@ -115,7 +115,7 @@ class CompactPendingMessagesTest {
     }
 
     /** Returns the numbers of those that fail. */
-    private List<Integer> end(EndTransactionsRequest.Builder request) {
+    private List<Integer> endTransactionsAndListFailures(EndTransactionsRequest.Builder request) {
         EndTransactionsResponse response = endTransactions(request);
         assertOk(response.getStatus());
         assertThat(response.getResultsList()).isEmpty();
@@ -124,18 +124,18 @@ class CompactPendingMessagesTest {
         return response.getFailuresList().stream().map(FailedEnd::getNumber).toList();
     }
 
-    private static Message parsed(ByteBuffer bytes) {
+    private static Message parseMessage(ByteBuffer bytes) {
         return TestProtos.parse(Message.parser(), bytes);
     }
 
-    private List<Message> delivered() {
+    private List<Message> deliveredMessages() {
         return leader.messages(TOPIC, QUEUE).stream()
-                .map(stored -> parsed(stored.bytes()))
+                .map(stored -> parseMessage(stored.bytes()))
                 .toList();
     }
 
     private List<String> bodies() {
-        return delivered().stream()
+        return deliveredMessages().stream()
                 .map(message -> message.getBody().toStringUtf8())
                 .toList();
     }
@@ -144,14 +144,14 @@ class CompactPendingMessagesTest {
         return leader.raft.log().cachedEntry(index).orElseThrow().payload();
     }
 
-    private Command.Kind lastKind() {
+    private Command.Kind lastCommandKind() {
         return Command.kindOf(entry(leader.raft.status().lastIndex()));
     }
 
     private PendingMessage loadPending(long ticket) {
         return leader.pendingTable
                 .find(ticket)
-                .flatMap(leader.pendingReader::withBytes)
+                .flatMap(leader.pendingReader::loadPayload)
                 .orElseThrow();
     }
 
@@ -165,53 +165,58 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void batchRetriedAtTheNextLeaderKeepsItsTickets() {
+    void batchRetriedAtTheNextLeaderKeepsItsPendingMessageIds() {
         long first = storePending(0, 0, 0);
 
         leader = new LeaderFixture(store.crash(), leader.raft.entries());
 
         assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(3);
-        assertThat(end(request(
+        assertThat(endTransactionsAndListFailures(request(
                         ticketRange(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
                 .as("the entry of the repetition")
                 .containsExactly(0, 1, 2);
-        assertThat(delivered()).isEmpty();
+        assertThat(deliveredMessages()).isEmpty();
     }
 
     @Test
     void fullyCommittedBatchIsReleasedUnchangedOnce() {
         long first = storePending(0, 0, 0);
 
-        assertThat(end(request(ticketRange(first, 3, true)))).isEmpty();
-        assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE_COMPACT);
+        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 3, true))))
+                .isEmpty();
+        assertThat(lastCommandKind()).isEqualTo(Command.Kind.RELEASE_COMPACT);
         long released = leader.raft.status().lastIndex();
-        assertThat(end(request(ticketRange(first, 3, true)))).isEmpty();
-        assertThat(end(request(ticketRange(first, 3, false)))).containsExactly(0, 1, 2);
+        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 3, true))))
+                .isEmpty();
+        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 3, false))))
+                .containsExactly(0, 1, 2);
         assertThat(leader.raft.status().lastIndex()).isEqualTo(released);
         assertThat(leader.commit(ReleasePendingBatch.decode(entry(released)), Integer.class))
                 .as("by a leader that had not seen it")
                 .isZero();
 
-        assertThat(delivered())
+        assertThat(deliveredMessages())
                 .extracting(
                         message -> message.getBody().toStringUtf8(),
                         message -> message.getSystemProperties().getMessageId(),
                         message -> message.getSystemProperties().getMessageType())
                 .containsExactly(
-                        tuple("m0", MessageIdFormatter.text(9, 7, 100), MessageType.TRANSACTION),
-                        tuple("m1", MessageIdFormatter.text(9, 7, 101), MessageType.TRANSACTION),
-                        tuple("m2", MessageIdFormatter.text(9, 7, 102), MessageType.TRANSACTION));
+                        tuple("m0", MessageIdFormatter.format(9, 7, 100), MessageType.TRANSACTION),
+                        tuple("m1", MessageIdFormatter.format(9, 7, 101), MessageType.TRANSACTION),
+                        tuple("m2", MessageIdFormatter.format(9, 7, 102), MessageType.TRANSACTION));
         assertThat(leader.pendingTable.totals().messages()).isZero();
     }
 
     @Test
     void individuallyResolvedMessageKeepsItsOutcomeWhenItsBatchIsResolved() {
         long first = storePending(0, 0, 0, 0, 0);
-        assertThat(end(request(ticketRange(first + 1, 1, false), ticketRange(first + 3, 1, true))))
+        assertThat(endTransactionsAndListFailures(
+                        request(ticketRange(first + 1, 1, false), ticketRange(first + 3, 1, true))))
                 .isEmpty();
 
-        assertThat(end(request(ticketRange(first, 5, true)))).containsExactly(1);
+        assertThat(endTransactionsAndListFailures(request(ticketRange(first, 5, true))))
+                .containsExactly(1);
 
         assertThat(bodies()).containsExactly("m3", "m0", "m2", "m4");
     }
@@ -220,19 +225,19 @@ class CompactPendingMessagesTest {
     void partsOfABatchAreReleasedAsSingleMessagesInAnyOrder() {
         long first = storePending(new long[100]);
 
-        assertThat(end(request(
+        assertThat(endTransactionsAndListFailures(request(
                         ticketRange(first + 70, 30, true),
                         ticketRange(first + 33, 1, true),
                         ticketRange(first, 33, true))))
                 .isEmpty();
 
-        assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE);
+        assertThat(lastCommandKind()).isEqualTo(Command.Kind.RELEASE);
         assertThat(bodies())
                 .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 100)
                         .filter(i -> i <= 33 || i >= 70)
                         .mapToObj(i -> "m" + i)
                         .toList());
-        assertThat(delivered())
+        assertThat(deliveredMessages())
                 .allMatch(message -> message.getSystemProperties()
                         .getKeys(0)
                         .substring(3)
@@ -247,7 +252,7 @@ class CompactPendingMessagesTest {
         long delayed = storePending(due + 7, due);
         long half = ((Outcome.Done<Long>) send(2, 0, 0)).result();
 
-        Message later = parsed(loadPending(delayed).bytes());
+        Message later = parseMessage(loadPending(delayed).bytes());
 
         assertThat(loadPending(delayed).dueMillis()).isEqualTo(due + 7);
         assertThat(loadPending(delayed).tagHash()).isZero();
@@ -260,7 +265,9 @@ class CompactPendingMessagesTest {
                         .build());
         assertThat(loadPending(half + 1).user()).isEqualTo("shop");
         assertThat(loadPending(half + 1).tagHash()).isEqualTo(BytesHash.ofTag("tag1"));
-        assertThat(parsed(loadPending(half + 1).bytes()).getSystemProperties().hasDeliveryTimestamp())
+        assertThat(parseMessage(loadPending(half + 1).bytes())
+                        .getSystemProperties()
+                        .hasDeliveryTimestamp())
                 .isFalse();
         assertThat(StorePendingBatch.decode(entry(PendingMessage.logIndexOf(half)))
                         .releaseCondition(1)
@@ -272,9 +279,9 @@ class CompactPendingMessagesTest {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32_768], host);
         for (int i = 0; i < 32_768; i++) {
             builder.add(ByteBuffer.allocate(1), Optional.empty(), List.of(), Map.of());
-            builder.setDueTime(CompactBatch.HALF_MESSAGE);
+            builder.setDueTime(CompactBatch.HALF_MESSAGE_DUE_TIME);
         }
-        return publish(CompactBatches.sealed(builder, 9, QUEUE, 1));
+        return publish(CompactBatches.sealToBytes(builder, 9, QUEUE, 1));
     }
 
     @Test
@@ -305,7 +312,8 @@ class CompactPendingMessagesTest {
                         .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
         leader.raft.makeUnreadableUpTo(0);
-        assertThat(end(request(ticketRange(lost, 2, true)))).isEmpty();
+        assertThat(endTransactionsAndListFailures(request(ticketRange(lost, 2, true))))
+                .isEmpty();
     }
 
     @Test
@@ -318,19 +326,23 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void ticketsOfAnotherGroupOrTopicOrOfDelayedMessagesCommitNothing() {
+    void commitIgnoresDelayedMessagesAndThoseOfAnotherGroupOrTopic() {
         long due = leader.nowMillis.get() + 60_000;
         long first = storePending(0, 0);
         long delayed = ((Outcome.Done<Long>) send(2, due, due)).result();
 
-        assertThat(end(request(ticketRange(first, 2, true)).setBrokerGroup("g2")))
+        assertThat(endTransactionsAndListFailures(
+                        request(ticketRange(first, 2, true)).setBrokerGroup("g2")))
                 .containsExactly(0, 1);
-        assertThat(end(request(ticketRange(first, 2, true).setTopicId(TOPIC + 1))))
+        assertThat(endTransactionsAndListFailures(
+                        request(ticketRange(first, 2, true).setTopicId(TOPIC + 1))))
                 .containsExactly(0, 1);
-        assertThat(end(request(ticketRange(delayed, 2, true)))).containsExactly(0, 1);
-        assertThat(delivered()).isEmpty();
+        assertThat(endTransactionsAndListFailures(request(ticketRange(delayed, 2, true))))
+                .containsExactly(0, 1);
+        assertThat(deliveredMessages()).isEmpty();
 
-        assertThat(end(request(ticketRange(first + 1, 2, true)))).containsExactly(1);
+        assertThat(endTransactionsAndListFailures(request(ticketRange(first + 1, 2, true))))
+                .containsExactly(1);
         assertThat(bodies()).containsExactly("m1");
     }
 
@@ -349,6 +361,6 @@ class CompactPendingMessagesTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.FORBIDDEN);
-        assertThat(delivered()).isEmpty();
+        assertThat(deliveredMessages()).isEmpty();
     }
 }

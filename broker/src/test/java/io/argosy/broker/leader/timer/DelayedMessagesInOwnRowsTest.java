@@ -6,7 +6,7 @@ import io.argosy.broker.state.feature.Feature;
 class DelayedMessagesInOwnRowsTest extends DelayedMessagesTest {
 
     @Override
-    int level() {
+    int featureLevel() {
         return Feature.PENDING_IN_LOG.level() - 1;
     }
 }

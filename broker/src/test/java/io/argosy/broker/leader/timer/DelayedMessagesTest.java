@@ -83,16 +83,16 @@ class DelayedMessagesTest implements LeadershipView {
     private long submittedTaskCount;
     private long term = 1;
     private boolean isLeader = true;
-    private boolean clockIsCompared = true;
+    private boolean clockVerified = true;
 
-    private record Task(long atMillis, long number, Runnable run) {}
+    private record Task(long atMillis, long sequence, Runnable run) {}
 
-    int level() {
+    int featureLevel() {
         return Feature.LEVEL_SUPPORTED;
     }
 
     private void raiseFeatureLevel() {
-        leader.commit(new RaiseFeatureLevel(1, level()));
+        leader.commit(new RaiseFeatureLevel(1, featureLevel()));
         startScheduler();
     }
 
@@ -105,7 +105,7 @@ class DelayedMessagesTest implements LeadershipView {
                 leader.pendingReader,
                 leader.features,
                 leader.clock,
-                () -> clockIsCompared,
+                () -> clockVerified,
                 () -> 0,
                 timer());
         assertThat(made).isNotNull();
@@ -116,11 +116,11 @@ class DelayedMessagesTest implements LeadershipView {
         return new ScheduledTaskThread() {
             @Override
             public void execute(Runnable task) {
-                after(0, task);
+                scheduleAfter(0, task);
             }
 
             @Override
-            public Runnable after(long millis, Runnable task) {
+            public Runnable scheduleAfter(long millis, Runnable task) {
                 Task made = new Task(leader.nowMillis.get() + millis, submittedTaskCount++, task);
                 tasks.add(made);
                 return () -> tasks.remove(made);
@@ -138,7 +138,7 @@ class DelayedMessagesTest implements LeadershipView {
         while (true) {
             Optional<Task> next = tasks.stream()
                     .filter(task -> task.atMillis <= end)
-                    .min(java.util.Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::number));
+                    .min(java.util.Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::sequence));
             if (next.isEmpty()) {
                 leader.nowMillis.set(end);
                 return;
@@ -178,12 +178,12 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     private Code endTransaction(String transactionId, TransactionResolution resolution) {
-        var handler = ProducerRpcMethods.endTransaction(transactions());
+        var handler = ProducerRpcMethods.endTransactionHandler(newEndTransactionProcessor());
         ByteString response = invokeHandler(handler, request(transactionId, resolution));
         return parse(EndTransactionResponse.parser(), response).getStatus().getCode();
     }
 
-    private EndTransactionProcessor transactions() {
+    private EndTransactionProcessor newEndTransactionProcessor() {
         return new EndTransactionProcessor(
                 new TransactionResolver(
                         "g1", leader.proposer, leader.pendingTable, leader.pendingReader, leader.clock, Runnable::run),
@@ -197,7 +197,7 @@ class DelayedMessagesTest implements LeadershipView {
                 .build();
     }
 
-    private static <Q> ByteString invokeHandler(LeaderRpcHandler.OfRequest<Q> call, Q request) {
+    private static <Q> ByteString invokeHandler(LeaderRpcHandler.ParsedRequestHandler<Q> call, Q request) {
         Response response = new Response();
         call.handle(anonymousContext("c", "JAVA", "5", "", "grpc-java", 0), request, response);
         assertThat(response.bytes()).isNotEmpty();
@@ -212,7 +212,7 @@ class DelayedMessagesTest implements LeadershipView {
         EndTransactionsResponse response = parse(
                 EndTransactionsResponse.parser(),
                 invokeHandler(
-                        ProducerRpcMethods.endTransactions(transactions()),
+                        ProducerRpcMethods.endTransactionsHandler(newEndTransactionProcessor()),
                         EndTransactionsRequest.newBuilder()
                                 .addEnds(request(ids.get(0), COMMIT))
                                 .addEnds(request(ids.get(0), COMMIT))
@@ -344,7 +344,7 @@ class DelayedMessagesTest implements LeadershipView {
                 timer());
     }
 
-    private List<ProducerQuestion> dueChecks(TransactionCheckScheduler checks, ClientReport.Builder report) {
+    private List<ProducerQuestion> dueTransactionChecks(TransactionCheckScheduler checks, ClientReport.Builder report) {
         List<ProducerQuestion> questions = new ArrayList<>();
         checks.nextChecks(report.build(), questions::addAll);
         advanceTime(0);
@@ -379,14 +379,14 @@ class DelayedMessagesTest implements LeadershipView {
 
         ClientReport.Builder elsewhere = report(List.of("bills"), List.of());
         elsewhere.addProducersBuilder().setTopic("bills").addUsers("neighbour");
-        assertThat(dueChecks(checks, elsewhere))
+        assertThat(dueTransactionChecks(checks, elsewhere))
                 .extracting(ProducerQuestion::getUser)
                 .as("of a client without an access key")
                 .containsExactly("");
         advanceTime(1);
         ClientReport.Builder here = report(List.of("bills"), List.of());
         here.addProducersBuilder().setTopic("bills").addUsers("neighbour").addUsers("shop");
-        assertThat(dueChecks(checks, here))
+        assertThat(dueTransactionChecks(checks, here))
                 .extracting(ProducerQuestion::getUser)
                 .containsExactly("shop");
     }
@@ -401,7 +401,7 @@ class DelayedMessagesTest implements LeadershipView {
         List<Long> asked = new ArrayList<>();
         List<Long> numbers = List.of();
         for (int second = 0; second < 3600; second++) {
-            List<ProducerQuestion> questions = dueChecks(checks, report(List.of("bills"), numbers));
+            List<ProducerQuestion> questions = dueTransactionChecks(checks, report(List.of("bills"), numbers));
             numbers = tickets(questions);
             for (ProducerQuestion question : questions) {
                 asked.add(leader.nowMillis.get() - begin);
@@ -418,11 +418,11 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(asked.get(0)).isEqualTo(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         assertThat(asked.get(1) - asked.get(0))
                 .isBetween(TransactionCheckScheduler.INTERVAL_MILLIS, TransactionCheckScheduler.INTERVAL_MILLIS + 1000);
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isZero();
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes()).isZero();
         assertThat(endTransaction(id, COMMIT)).isEqualTo(Code.OK);
     }
 
-    private static Message.Builder halfWithImmunity(String id, String seconds) {
+    private static Message.Builder halfMessageWithCheckImmunity(String id, String seconds) {
         return halfMessage(id).putUserProperties(TransactionCheckImmunity.PROPERTY, seconds);
     }
 
@@ -436,7 +436,7 @@ class DelayedMessagesTest implements LeadershipView {
     void firstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
         raiseFeatureLevel();
         TransactionCheckScheduler checks = checkScheduler();
-        long ticket = RecallHandle.decode(sendHalf(halfWithImmunity("property", "100")))
+        long ticket = RecallHandle.decode(sendHalf(halfMessageWithCheckImmunity("property", "100")))
                 .orElseThrow()
                 .ticket();
         Message.Builder withField = halfMessage("field");
@@ -445,10 +445,10 @@ class DelayedMessagesTest implements LeadershipView {
                 .getOrphanedTransactionRecoveryDurationBuilder()
                 .setSeconds(45);
         sendHalf(withField);
-        sendHalf(halfWithImmunity("shorter", "1"));
-        sendHalf(halfWithImmunity("negative", "-1"));
-        sendHalf(halfWithImmunity("no number", "soon"));
-        sendHalf(halfWithImmunity("huge", Long.toString(Long.MAX_VALUE)));
+        sendHalf(halfMessageWithCheckImmunity("shorter", "1"));
+        sendHalf(halfMessageWithCheckImmunity("negative", "-1"));
+        sendHalf(halfMessageWithCheckImmunity("no number", "soon"));
+        sendHalf(halfMessageWithCheckImmunity("huge", Long.toString(Long.MAX_VALUE)));
         assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(100_000);
 
         Map<String, Integer> firstSeconds = new HashMap<>();
@@ -458,7 +458,7 @@ class DelayedMessagesTest implements LeadershipView {
             if (second == 40) {
                 term++;
             }
-            List<ProducerQuestion> questions = dueChecks(checks, report(List.of("bills"), asked));
+            List<ProducerQuestion> questions = dueTransactionChecks(checks, report(List.of("bills"), asked));
             asked = tickets(questions);
             for (ProducerQuestion question : questions) {
                 firstSeconds.putIfAbsent(
@@ -480,44 +480,47 @@ class DelayedMessagesTest implements LeadershipView {
     void transactionThatEndsDuringItsImmunityFreesItsMemory() {
         raiseFeatureLevel();
         TransactionCheckScheduler checks = checkScheduler();
-        String id = sendHalf(halfWithImmunity("a", "900"));
+        String id = sendHalf(halfMessageWithCheckImmunity("a", "900"));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
-        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isPositive();
+        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+                .isEmpty();
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes()).isPositive();
 
         assertThat(endTransaction(id, COMMIT)).isEqualTo(Code.OK);
         advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
 
-        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isZero();
+        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+                .isEmpty();
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes()).isZero();
     }
 
     @Test
     void manyImmuneTransactionsTakeBoundedMemoryAndDelayNoOtherTopic() {
         raiseFeatureLevel();
         TransactionCheckScheduler checks = checkScheduler();
-        int count = TransactionCheckTracker.IMMUNE_MAX + 10;
+        int count = TransactionCheckTracker.IMMUNE_TRANSACTIONS_MAX + 10;
         SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
         for (int i = 0; i < count; i++) {
-            many.addMessages(halfWithImmunity("m" + i, "20"));
+            many.addMessages(halfMessageWithCheckImmunity("m" + i, "20"));
         }
         assertOk(leader.send(many.build()).getStatus());
         sendHalf(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         List<String> topics = List.of("bills", "others");
 
-        assertThat(dueChecks(checks, report(topics, List.of()))).isEmpty();
-        assertThat(dueChecks(checks, report(topics, List.of())))
+        assertThat(dueTransactionChecks(checks, report(topics, List.of()))).isEmpty();
+        assertThat(dueTransactionChecks(checks, report(topics, List.of())))
                 .extracting(ProducerQuestion::getTopic)
                 .containsExactly("others");
-        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes())
-                .isEqualTo((TransactionCheckTracker.IMMUNE_MAX + 1L) * TransactionCheckTracker.TRANSACTION_BYTES);
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).categoryBytes())
+                .isEqualTo((TransactionCheckTracker.IMMUNE_TRANSACTIONS_MAX + 1L)
+                        * TransactionCheckTracker.BYTES_PER_TRANSACTION);
 
         advanceTime(20_000);
         List<Long> all = new ArrayList<>();
         List<Long> asked = List.of();
         do {
-            asked = tickets(dueChecks(checks, report(List.of("bills"), asked)));
+            asked = tickets(dueTransactionChecks(checks, report(List.of("bills"), asked)));
             all.addAll(asked);
         } while (!asked.isEmpty());
         assertThat(all).hasSize(count).doesNotHaveDuplicates();
@@ -527,7 +530,7 @@ class DelayedMessagesTest implements LeadershipView {
     void openTransactionsOfOneUserDelayNoCheckOfAnother() {
         raiseFeatureLevel();
         LeaderMemoryBudget.Account account = memory.of(Category.PRODUCER_QUESTIONS);
-        account.forceReserve(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.TRANSACTION_BYTES);
+        account.forceReserve(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.BYTES_PER_TRANSACTION);
         TransactionCheckScheduler checks = checkScheduler();
         leader.user = "greedy";
         for (int i = 0; i < 20; i++) {
@@ -537,7 +540,7 @@ class DelayedMessagesTest implements LeadershipView {
         sendHalf(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
-        assertThat(dueChecks(checks, report(List.of("bills", "others"), List.of())))
+        assertThat(dueTransactionChecks(checks, report(List.of("bills", "others"), List.of())))
                 .extracting(ProducerQuestion::getUser)
                 .containsExactly("greedy", "greedy", "greedy", "greedy", "greedy", "modest");
     }
@@ -548,24 +551,26 @@ class DelayedMessagesTest implements LeadershipView {
         TransactionCheckScheduler checks = checkScheduler();
         sendHalf("a");
         advanceTime(Duration.ofMinutes(20).toMillis());
-        assertThat(dueChecks(checks, report(List.of("others"), List.of()))).isEmpty();
-        List<ProducerQuestion> given = dueChecks(checks, report(List.of("bills"), List.of()));
+        assertThat(dueTransactionChecks(checks, report(List.of("others"), List.of())))
+                .isEmpty();
+        List<ProducerQuestion> given = dueTransactionChecks(checks, report(List.of("bills"), List.of()));
         assertThat(given)
                 .as("its producers were away for longer than all questions take")
                 .hasSize(1);
         long ticket = given.get(0).getNumber();
         assertThat(checks.checkCount(pendingMessage(ticket))).isZero();
-        assertThat(dueChecks(checks, report(List.of("bills"), List.of())))
+        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
                 .as("another replica has it")
                 .isEmpty();
 
         advanceTime(10_000);
-        assertThat(tickets(dueChecks(checks, report(List.of("bills"), List.of()))))
+        assertThat(tickets(dueTransactionChecks(checks, report(List.of("bills"), List.of()))))
                 .as("that one has died, or its producer did not read")
                 .containsExactly(ticket);
         assertThat(checks.checkCount(pendingMessage(ticket))).isZero();
-        assertThat(dueChecks(checks, report(List.of("bills"), List.of(ticket)))).isEmpty();
-        dueChecks(checks, report(List.of(), List.of(ticket)));
+        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of(ticket))))
+                .isEmpty();
+        dueTransactionChecks(checks, report(List.of(), List.of(ticket)));
         assertThat(checks.checkCount(pendingMessage(ticket))).as("told twice").isEqualTo(1);
         assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(TransactionCheckScheduler.INTERVAL_MILLIS);
     }
@@ -574,8 +579,9 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void everyTransactionIsCheckedDespiteLowMemory() {
         raiseFeatureLevel();
-        int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.TRANSACTION_BYTES);
-        memory.of(Category.PRODUCER_QUESTIONS).forceReserve((room - 10L) * TransactionCheckTracker.TRANSACTION_BYTES);
+        int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.BYTES_PER_TRANSACTION);
+        memory.of(Category.PRODUCER_QUESTIONS)
+                .forceReserve((room - 10L) * TransactionCheckTracker.BYTES_PER_TRANSACTION);
         TransactionCheckScheduler checks = checkScheduler();
         Map<Long, String> open = new HashMap<>();
         for (int i = 0; i < 50; i++) {
@@ -586,7 +592,7 @@ class DelayedMessagesTest implements LeadershipView {
 
         List<Long> numbers = List.of();
         for (int i = 0; i < 100 && !open.isEmpty(); i++) {
-            numbers = tickets(dueChecks(checks, report(List.of("bills"), numbers)));
+            numbers = tickets(dueTransactionChecks(checks, report(List.of("bills"), numbers)));
             assertThat(numbers).hasSizeLessThanOrEqualTo(10);
             numbers.forEach(ticket -> endTransaction(String.valueOf(open.remove(ticket)), COMMIT));
             advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
@@ -607,7 +613,7 @@ class DelayedMessagesTest implements LeadershipView {
         List<Integer> sizes = new ArrayList<>();
         List<Long> numbers = List.of();
         do {
-            numbers = tickets(dueChecks(checks, report(List.of("bills"), numbers)));
+            numbers = tickets(dueTransactionChecks(checks, report(List.of("bills"), numbers)));
             sizes.add(numbers.size());
         } while (!numbers.isEmpty());
 
@@ -618,19 +624,19 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void newLeaderWaitsABoundedTimeForItsClockCheck() {
         raiseFeatureLevel();
-        handle("a", 10_000);
-        clockIsCompared = false;
+        sendAndGetRecallHandle("a", 10_000);
+        clockVerified = false;
         failOver();
         advanceTime(20_000);
         assertThat(deliveredIds()).containsExactly("a");
 
-        handle("b", 10_000);
+        sendAndGetRecallHandle("b", 10_000);
         failOver();
         leader.nowMillis.addAndGet(3_600_000);
         advanceTime(1_500);
         assertThat(deliveredIds()).containsExactly("a");
         leader.nowMillis.addAndGet(-3_600_000);
-        clockIsCompared = true;
+        clockVerified = true;
         advanceTime(1_500);
         assertThat(deliveredIds()).containsExactly("a");
     }
@@ -643,11 +649,13 @@ class DelayedMessagesTest implements LeadershipView {
         sendHalf("a");
         isLeader = false;
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS + 3000);
-        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
+        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+                .isEmpty();
 
         isLeader = true;
         term++;
-        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).hasSize(1);
+        assertThat(dueTransactionChecks(checks, report(List.of("bills"), List.of())))
+                .hasSize(1);
     }
 
     /** It says neither which producers it has nor whether they were asked. */
@@ -658,12 +666,12 @@ class DelayedMessagesTest implements LeadershipView {
         sendHalf("a");
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
-        assertThat(dueChecks(checks, ClientReport.newBuilder())).hasSize(1);
+        assertThat(dueTransactionChecks(checks, ClientReport.newBuilder())).hasSize(1);
         advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS - 1);
-        assertThat(dueChecks(checks, ClientReport.newBuilder().setHeardQuestion(7)))
+        assertThat(dueTransactionChecks(checks, ClientReport.newBuilder().setHeardQuestion(7)))
                 .isEmpty();
         advanceTime(1);
-        assertThat(dueChecks(checks, ClientReport.newBuilder())).hasSize(1);
+        assertThat(dueTransactionChecks(checks, ClientReport.newBuilder())).hasSize(1);
     }
 
     /** Of a million messages that wait, few may be those of a topic. */
@@ -671,22 +679,24 @@ class DelayedMessagesTest implements LeadershipView {
     void listingUpcomingMessagesScansABoundedNumber() {
         raiseFeatureLevel();
         for (int i = 1; i <= 5; i++) {
-            handle("m" + i, i * 1000L);
+            sendAndGetRecallHandle("m" + i, i * 1000L);
         }
         long dueMillis = leader.nowMillis.get() + 4000;
 
-        assertThat(upcoming(message -> true, 2, 3).messages()).hasSize(2);
-        var all = upcoming(message -> message.topicId() == 1, 10, 5);
+        assertThat(listUpcomingMessages(message -> true, 2, 3).messages()).hasSize(2);
+        var all = listUpcomingMessages(message -> message.topicId() == 1, 10, 5);
         assertThat(all.messages()).hasSize(5);
         assertThat(all.scanEndMillis()).isEmpty();
-        var some = upcoming(message -> message.topicId() == 1, 10, 3);
+        var some = listUpcomingMessages(message -> message.topicId() == 1, 10, 3);
         assertThat(some.messages()).hasSize(3);
         assertThat(some.scanEndMillis()).hasValue(dueMillis);
-        assertThat(upcoming(message -> message.topicId() == 2, 10, 3).messages())
+        assertThat(listUpcomingMessages(message -> message.topicId() == 2, 10, 3)
+                        .messages())
                 .isEmpty();
     }
 
-    private UpcomingDelayedMessages<Long> upcoming(Predicate<PendingMessage> filter, int limit, int scanLimit) {
+    private UpcomingDelayedMessages<Long> listUpcomingMessages(
+            Predicate<PendingMessage> filter, int limit, int scanLimit) {
         return UpcomingDelayedMessages.of(leader.pendingTable, filter, PendingMessage::ticket, limit, scanLimit);
     }
 
@@ -702,7 +712,7 @@ class DelayedMessagesTest implements LeadershipView {
                 "body of " + id)));
     }
 
-    private String handle(String id, long delayMillis) {
+    private String sendAndGetRecallHandle(String id, long delayMillis) {
         SendMessageResponse response = send(id, delayMillis);
         assertOk(response.getStatus());
         return response.getEntries(0).getRecallHandle();
@@ -717,7 +727,7 @@ class DelayedMessagesTest implements LeadershipView {
                 leader.clock);
         var request =
                 RecallMessageRequest.newBuilder().setTopic(resource("bills")).setRecallHandle(handle);
-        ByteString response = invokeHandler(ProducerRpcMethods.recallMessage(call), request.build());
+        ByteString response = invokeHandler(ProducerRpcMethods.recallMessageHandler(call), request.build());
         return parse(RecallMessageResponse.parser(), response);
     }
 
@@ -737,8 +747,8 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void delayedMessageIsDeliveredWhenDueAndNotEarlier() {
         raiseFeatureLevel();
-        handle("a", 5000);
-        handle("b", 1234);
+        sendAndGetRecallHandle("a", 5000);
+        sendAndGetRecallHandle("b", 1234);
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(2);
 
         advanceTime(1233);
@@ -750,7 +760,7 @@ class DelayedMessagesTest implements LeadershipView {
         advanceTime(1);
         assertThat(deliveredIds()).containsExactlyInAnyOrder("a", "b");
         assertThat(leader.pendingTable.totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
-        assertThat(handle("now", -5)).isEmpty();
+        assertThat(sendAndGetRecallHandle("now", -5)).isEmpty();
         assertThat(deliveredIds()).hasSize(3);
     }
 
@@ -758,10 +768,10 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain(@TempDir Path snapshot) throws IOException {
         raiseFeatureLevel();
-        handle("first", 60_000);
+        sendAndGetRecallHandle("first", 60_000);
         LeaderFixture cutOff = leader;
         leader = new LeaderFixture(new InMemoryStateStore(), cutOff.raft.entries());
-        handle("brought", 1_000);
+        sendAndGetRecallHandle("brought", 1_000);
         leader.store.snapshot(snapshot);
         List<LogEntry> itsLog = leader.raft.entries();
         leader = cutOff;
@@ -780,10 +790,10 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void retriedDelayedMessageIsStoredOnce() {
         raiseFeatureLevel();
-        String first = handle("a", 5000);
-        assertThat(handle("a", 5000)).isEqualTo(first);
+        String first = sendAndGetRecallHandle("a", 5000);
+        assertThat(sendAndGetRecallHandle("a", 5000)).isEqualTo(first);
         failOver();
-        assertThat(handle("a", 5000)).isEqualTo(first);
+        assertThat(sendAndGetRecallHandle("a", 5000)).isEqualTo(first);
 
         advanceTime(60_000);
         assertThat(deliveredIds()).containsExactly("a");
@@ -791,22 +801,25 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** Its time was over at the first try, and the clock of the next leader is behind. */
     @Test
-    void queuedMessageRetriedAsDelayedDoesNotGetItsOffsetAsATicket() {
+    void queuedMessageRetriedAsDelayedDoesNotGetItsOffsetAsAPendingMessageId() {
         raiseFeatureLevel();
-        handle("a", -1);
-        handle("b", -1);
+        sendAndGetRecallHandle("a", -1);
+        sendAndGetRecallHandle("b", -1);
 
-        assertThat(RecallHandle.decode(handle("b", 5000)).orElseThrow().ticket())
+        assertThat(RecallHandle.decode(sendAndGetRecallHandle("b", 5000))
+                        .orElseThrow()
+                        .ticket())
                 .isZero();
-        assertThat(recall(handle("b", 5000)).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
+        assertThat(recall(sendAndGetRecallHandle("b", 5000)).getStatus().getCode())
+                .isEqualTo(Code.NOT_FOUND);
         advanceTime(60_000);
         assertThat(deliveredIds()).containsExactly("a", "b");
     }
 
     @Test
-    void delayedMessageRetriedAfterItsTimeDoesNotGetItsTicketAsAnOffset() {
+    void delayedMessageRetriedWhenDueDoesNotGetItsPendingMessageIdAsAnOffset() {
         raiseFeatureLevel();
-        handle("a", 5000);
+        sendAndGetRecallHandle("a", 5000);
         advanceTime(6000);
 
         assertThat(send("a", -1000).getEntries(0).getOffset()).isZero();
@@ -816,8 +829,8 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void recallReportsADefiniteOutcome() {
         raiseFeatureLevel();
-        String early = handle("early", 1000);
-        String late = handle("late", 3_600_000);
+        String early = sendAndGetRecallHandle("early", 1000);
+        String late = sendAndGetRecallHandle("late", 3_600_000);
         advanceTime(1000);
 
         assertThat(recall(early).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
@@ -838,7 +851,7 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void pendingMessagesAreDeletedWithTheirTopic() {
         raiseFeatureLevel();
-        handle("a", 1000);
+        sendAndGetRecallHandle("a", 1000);
         leader.commit(new DeleteTopic(1, "bills"));
         advanceTime(2000);
         assertThat(leader.pendingTable.totals().messages()).isZero();
@@ -852,7 +865,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(send("a", Duration.ofDays(367).toMillis()).getStatus().getCode())
                 .isEqualTo(Code.ILLEGAL_DELIVERY_TIME);
         long year = Duration.ofDays(365).toMillis();
-        handle("a", year);
+        sendAndGetRecallHandle("a", year);
         // The clock is set forward: a look in each second of a year would take a minute.
         leader.nowMillis.addAndGet(year - 5000);
         advanceTime(4999);
@@ -879,22 +892,22 @@ class DelayedMessagesTest implements LeadershipView {
     void unreadableMessageIsDeliveredLaterWithoutBlockingOthers() {
         raiseFeatureLevel();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
-        handle("a", 100);
+        sendAndGetRecallHandle("a", 100);
         String transaction = sendHalf("b");
         long lastMissing = leader.raft.status().lastIndex();
-        handle("c", 200);
+        sendAndGetRecallHandle("c", 200);
         leader.raft.makeUnreadableUpTo(lastMissing);
         TransactionCheckScheduler checks = checkScheduler();
         ClientReport.Builder report = ClientReport.newBuilder();
 
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         assertThat(endTransaction(transaction, COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(dueChecks(checks, report)).isEmpty();
+        assertThat(dueTransactionChecks(checks, report)).isEmpty();
         assertThat(deliveredIds()).containsExactly("c");
 
         leader.raft.makeUnreadableUpTo(0);
         advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
-        assertThat(dueChecks(checks, report)).hasSize(1);
+        assertThat(dueTransactionChecks(checks, report)).hasSize(1);
         assertThat(endTransaction(transaction, COMMIT)).isEqualTo(Code.OK);
         assertThat(deliveredIds()).containsExactlyInAnyOrder("a", "b", "c");
     }
@@ -908,14 +921,16 @@ class DelayedMessagesTest implements LeadershipView {
         long now = leader.nowMillis.get();
         long[] times = new long[33_000];
         Arrays.fill(times, now + TransactionCheckScheduler.FIRST_CHECK_MILLIS - 1);
-        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, times), now, 1));
+        CompactBatch batch =
+                CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, times), now, 1));
         leader.raft.makeUnreadableUpTo(leader.commit(new StorePendingBatch(now, "", "bills", batch)));
-        handle("a", TransactionCheckScheduler.FIRST_CHECK_MILLIS);
+        sendAndGetRecallHandle("a", TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         sendHalf("b");
 
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         assertThat(deliveredIds()).containsExactly("a");
-        assertThat(dueChecks(checkScheduler(), ClientReport.newBuilder())).hasSize(1);
+        assertThat(dueTransactionChecks(checkScheduler(), ClientReport.newBuilder()))
+                .hasSize(1);
 
         leader.raft.makeUnreadableUpTo(0);
         advanceTime(1000);
@@ -934,7 +949,7 @@ class DelayedMessagesTest implements LeadershipView {
             int roll = random.nextInt(10);
             if (roll < 6) {
                 String id = "m" + i;
-                handles.put(id, handle(id, 1 + random.nextInt(20_000)));
+                handles.put(id, sendAndGetRecallHandle(id, 1 + random.nextInt(20_000)));
             } else if (roll < 7 && !handles.isEmpty()) {
                 String id = List.copyOf(handles.keySet()).get(random.nextInt(handles.size()));
                 boolean wasThere = deliveredIds().contains(id);

@@ -55,12 +55,13 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
         storeDelayedBacklog();
         producersActive = true;
 
-        long first = releasedInOneCommit();
-        assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        long first = commitAndCountReleasedMessages();
+        assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
 
         advanceTime(COMMIT_MILLIS - 1);
         assertThat(enqueuedCount()).as("during the pause").isEqualTo(first);
-        assertThat(releasedInOneCommit() * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        assertThat(commitAndCountReleasedMessages() * BODY_BYTES)
+                .isBetween(1L << 20, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
 
         producersActive = false;
         advanceTime(DelayedDeliveryPacer.IDLE_MILLIS);
@@ -70,12 +71,12 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     @Test
     void busyLogIsNotRetriedInALoop() {
         storeDelayedBacklog();
-        leader.raft.rejectWith(new ProposeResult.Busy("full"));
+        leader.raft.rejectProposalsWith(new ProposeResult.Busy("full"));
 
         advanceTime(1);
         assertThat(rowsScanned).isLessThan(ENTRIES);
 
-        leader.raft.acceptAll();
+        leader.raft.acceptAllProposals();
         advanceTime(100);
         assertThat(enqueuedCount()).isEqualTo(MESSAGES);
     }
@@ -83,13 +84,13 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     @Test
     void pauseEndsWhenTheClockIsSetBack() {
         DelayedDeliveryPacer pacer = new DelayedDeliveryPacer(() -> ++sendCount);
-        pacer.onProposed(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        pacer.onProposed(1, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
         assertThat(pacer.freeBytes(100_000)).isZero();
-        pacer.onCompleted(1, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        pacer.onCompleted(1, DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
 
         assertThat(pacer.freeBytes(101_000)).isZero();
         assertThat(pacer.pauseMillis(101_000)).isEqualTo(DelayedDeliveryPacer.PAUSE_MILLIS_MAX);
-        assertThat(pacer.freeBytes(50_000)).isEqualTo(DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
+        assertThat(pacer.freeBytes(50_000)).isEqualTo(DelayedDeliveryPacer.WINDOW_BYTES_DURING_SENDS);
     }
 
     /** All messages are due in one millisecond. */
@@ -103,7 +104,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
                 builder.add(ByteBuffer.allocate(BODY_BYTES));
                 builder.setDueTime(now + 1);
             }
-            byte[] sealed = CompactBatches.sealed(builder, entry + 1, entry % 8, 1);
+            byte[] sealed = CompactBatches.sealToBytes(builder, entry + 1, entry % 8, 1);
             leader.commit(
                     new StorePendingBatch(now, "", "bills", CompactBatch.of(CompactBatches.command(sealed, now, 1))));
         }
@@ -123,7 +124,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     }
 
     /** Lets a millisecond pass, and commits what was proposed in it after {@link #COMMIT_MILLIS}. */
-    private long releasedInOneCommit() {
+    private long commitAndCountReleasedMessages() {
         long before = enqueuedCount();
         leader.raft.pauseCommits();
         advanceTime(1 + COMMIT_MILLIS);
@@ -168,11 +169,11 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
 
     @Override
     public void execute(Runnable task) {
-        after(0, task);
+        scheduleAfter(0, task);
     }
 
     @Override
-    public Runnable after(long millis, Runnable action) {
+    public Runnable scheduleAfter(long millis, Runnable action) {
         Task task = new Task(leader.nowMillis.get() + millis, action);
         tasks.add(task);
         return () -> tasks.remove(task);

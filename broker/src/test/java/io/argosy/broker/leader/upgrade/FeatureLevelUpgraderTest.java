@@ -43,9 +43,9 @@ final class FeatureLevelUpgraderTest {
     private final FeatureLevel level = new FeatureLevel(store);
     private final BrokerStateMachine machine = new BrokerStateMachine(store, List.of(level));
     private final SingleNodeRaft raft = new SingleNodeRaft(machine);
-    private final AtomicLong nanos = new AtomicLong(-5);
+    private final AtomicLong nowNanos = new AtomicLong(-5);
     private final Map<Integer, Integer> supportedLevels = new HashMap<>();
-    private boolean inUse = true;
+    private boolean groupHasTopics = true;
     private FeatureLevelHold hold;
     private FeatureLevelUpgrader upgrader;
 
@@ -57,15 +57,15 @@ final class FeatureLevelUpgraderTest {
                 new CommandProposer(raft, machine::result),
                 level,
                 hold,
-                () -> inUse,
+                () -> groupHasTopics,
                 () -> Instant.EPOCH,
-                nanos::get);
-        raft.setMembers(group(2, 1));
+                nowNanos::get);
+        raft.setMembers(membershipOf(2, 1));
         supportedLevels.put(2, NEW_LEVEL);
         supportedLevels.put(3, NEW_LEVEL);
     }
 
-    private static Membership group(int voters, int learners) {
+    private static Membership membershipOf(int voters, int learners) {
         List<RaftMember> members = IntStream.rangeClosed(1, voters + learners)
                 .mapToObj(id -> new RaftMember(new ReplicaId(id), new UUID(0, id)))
                 .toList();
@@ -75,8 +75,8 @@ final class FeatureLevelUpgraderTest {
 
     private void advanceTime(Duration time) {
         for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(ONE_SECOND)) {
-            nanos.addAndGet(ONE_SECOND.toNanos());
-            upgrader.check(this::queryLevel);
+            nowNanos.addAndGet(ONE_SECOND.toNanos());
+            upgrader.pollAndUpgradeIfDue(this::queryLevel);
         }
     }
 
@@ -86,7 +86,7 @@ final class FeatureLevelUpgraderTest {
                 .orElseGet(() -> CompletableFuture.failedFuture(new IOException("silent")));
     }
 
-    private Outcome raiseNow() {
+    private Outcome raiseLevelManually() {
         CompletableFuture<Outcome> outcome = upgrader.raiseNow();
         advanceTime(ONE_SECOND);
         return outcome.join();
@@ -127,14 +127,14 @@ final class FeatureLevelUpgraderTest {
         advanceTime(Duration.ofMinutes(9));
         assertThat(level.current()).isEqualTo(OLD_LEVEL);
 
-        raft.setMembers(group(2, 0));
+        raft.setMembers(membershipOf(2, 0));
         advanceTime(Duration.ofMinutes(9));
         assertThat(level.current()).isEqualTo(OLD_LEVEL);
     }
 
     @Test
     void groupWithoutTopicsUpgradesImmediately() {
-        inUse = false;
+        groupHasTopics = false;
         supportedLevels.remove(2);
         advanceTime(Duration.ofMinutes(1));
         assertThat(level.current()).isEqualTo(OLD_LEVEL);
@@ -150,7 +150,7 @@ final class FeatureLevelUpgraderTest {
         supportedLevels.put(2, OLD_LEVEL);
         supportedLevels.remove(3);
 
-        assertThat(raiseNow())
+        assertThat(raiseLevelManually())
                 .isInstanceOfSatisfying(
                         Outcome.Blocked.class,
                         rejected -> assertThat(rejected.reason())
@@ -160,15 +160,15 @@ final class FeatureLevelUpgraderTest {
         supportedLevels.put(2, NEW_LEVEL);
         supportedLevels.put(3, NEW_LEVEL);
 
-        assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
-        assertThat(raiseNow()).isEqualTo(new Outcome.AlreadyLatest(NEW_LEVEL));
+        assertThat(raiseLevelManually()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
+        assertThat(raiseLevelManually()).isEqualTo(new Outcome.AlreadyLatest(NEW_LEVEL));
     }
 
     @Test
     void onlyTheLeaderRaisesTheFeatureLevel() {
         raft.setLeader(false);
 
-        assertThat(raiseNow()).isEqualTo(new Outcome.NotLeader(Optional.empty()));
+        assertThat(raiseLevelManually()).isEqualTo(new Outcome.NotLeader(Optional.empty()));
         advanceTime(Duration.ofMinutes(11));
         assertThat(level.current()).isEqualTo(OLD_LEVEL);
     }
@@ -182,7 +182,7 @@ final class FeatureLevelUpgraderTest {
 
         hold.capLevel(NEW_LEVEL);
 
-        assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
+        assertThat(raiseLevelManually()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
         assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(NEW_LEVEL);
     }
 

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 final class FaultyLog implements LogReader {
 
     final Set<Long> corruptIndexes = ConcurrentHashMap.newKeySet();
-    volatile long missingBelow;
-    volatile long uncachedBelow;
+    volatile long firstAvailableIndex;
+    volatile long firstCachedIndex;
     final AtomicLong diskReads = new AtomicLong();
     private final LogReader delegate;
 
@@ -25,17 +25,19 @@ final class FaultyLog implements LogReader {
 
     @Override
     public long firstIndex() {
-        return Math.max(missingBelow, delegate.firstIndex());
+        return Math.max(firstAvailableIndex, delegate.firstIndex());
     }
 
     @Override
-    public long indexAfterBytes(long bytes) {
-        return delegate.indexAfterBytes(bytes);
+    public long trimIndexToFreeBytes(long bytes) {
+        return delegate.trimIndexToFreeBytes(bytes);
     }
 
     @Override
     public Optional<LogEntry> cachedEntry(long index) {
-        return corruptIndexes.contains(index) || index < uncachedBelow ? Optional.empty() : delegate.cachedEntry(index);
+        return corruptIndexes.contains(index) || index < firstCachedIndex
+                ? Optional.empty()
+                : delegate.cachedEntry(index);
     }
 
     @Override

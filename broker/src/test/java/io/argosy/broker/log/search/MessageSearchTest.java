@@ -81,7 +81,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Searches in the log of one replica, with filters, without them, and with damaged ones. */
 class MessageSearchTest {
 
-    private static final long PART_BYTES = 4 << 10;
+    private static final long LOG_BYTES_PER_INDEX_PART = 4 << 10;
 
     @TempDir
     private Path directory;
@@ -93,8 +93,8 @@ class MessageSearchTest {
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
-    private long partBytes = PART_BYTES;
-    private volatile boolean busy;
+    private long logBytesPerIndexPart = LOG_BYTES_PER_INDEX_PART;
+    private volatile boolean writeRateIsHigh;
     private LongSupplier nanoClock = () -> 0;
 
     @AfterEach
@@ -124,7 +124,13 @@ class MessageSearchTest {
     private MessageSearch search() {
         if (indexer.isEmpty()) {
             indexer = Optional.of(LogIndexer.start(
-                    leader.raft, messageLog, leader.clock, new FileSystemDisk(), directory, partBytes, bytes -> busy));
+                    leader.raft,
+                    messageLog,
+                    leader.clock,
+                    new FileSystemDisk(),
+                    directory,
+                    logBytesPerIndexPart,
+                    bytes -> writeRateIsHigh));
         }
         return new MessageSearch(
                 indexer.get(),
@@ -133,7 +139,7 @@ class MessageSearchTest {
                 new MessageSearch.SearchSources(
                         leader.topics,
                         leader.queues,
-                        new QueueReader(messageLog, leader.topics, leader.state.saved()),
+                        new QueueReader(messageLog, leader.topics, leader.state.savedMessages()),
                         leader.pendingTable),
                 nanoClock);
     }
@@ -144,11 +150,11 @@ class MessageSearchTest {
         await().until(() -> search.index().files().ranges().values().stream()
                         .mapToLong(IndexedLogRange::logBytes)
                         .sum()
-                > leader.raft.status().logBytes() - 3 * PART_BYTES);
+                > leader.raft.status().logBytes() - 3 * LOG_BYTES_PER_INDEX_PART);
     }
 
     private static String id(int number) {
-        return MessageIdFormatter.text(7, MessageIdFormatter.seconds(1_700_000_000_000L), number);
+        return MessageIdFormatter.format(7, MessageIdFormatter.toMessageIdSeconds(1_700_000_000_000L), number);
     }
 
     private Code send(String topic, String id, String key, SystemProperties.Builder more) {
@@ -194,7 +200,8 @@ class MessageSearchTest {
                     Map.of());
         }
         long bornMillis = 1_700_000_000_000L;
-        var header = new HeaderFields(queueId, 7, first + 1, bornMillis, MessageIdFormatter.seconds(bornMillis), first);
+        var header = new HeaderFields(
+                queueId, 7, first + 1, bornMillis, MessageIdFormatter.toMessageIdSeconds(bornMillis), first);
         byte[] batch = builder.seal(header).toByteBuffer().array();
         CompactBatch.stampHeader(batch, 0, leader.nowMillis.get(), topicId(topic));
         return CompactBatch.of(ByteBuffer.wrap(batch));
@@ -449,12 +456,12 @@ class MessageSearchTest {
         send("orders", 1, "4711");
         GroupQueueKey billing = openQueue();
         GroupQueueKey audit = new GroupQueueKey("audit", topicId("orders"), billing.queueId());
-        consume(audit, new ProgressChange.Opened(0));
+        commitConsumerProgress(audit, new ProgressChange.Opened(0));
         long now = leader.nowMillis.get();
-        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 5, "c1", 0, true)));
-        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 100, 5, "", 0, false)));
-        consume(billing, new ProgressChange.Leased(0, 1, new Lease(2, now + 1000, 6, "c2", 0, true)));
-        consume(billing, new ProgressChange.Acked(0, 1));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 5, "c1", 0, true)));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 100, 5, "", 0, false)));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(2, now + 1000, 6, "c2", 0, true)));
+        commitConsumerProgress(billing, new ProgressChange.Acked(0, 1));
 
         MessageHistory life = history(id(1));
 
@@ -480,19 +487,19 @@ class MessageSearchTest {
     private GroupQueueKey openQueue() {
         MessageSearchHit found = search().find(queryById(id(1))).messages().get(0);
         GroupQueueKey queue = new GroupQueueKey("billing", found.topicId(), found.queueId());
-        consume(queue, new ProgressChange.Opened(0));
+        commitConsumerProgress(queue, new ProgressChange.Opened(0));
         return queue;
     }
 
     /** This replica started later, so only the delivery proves the commit. */
     @ParameterizedTest
     @CsvSource({"30, true", "1500000, false", "-30, false"})
-    void lateCommitEvidenceIsNotUsedAsTheCommitTime(long afterMillis, boolean known) {
+    void commitTimeIsNotInferredFromALaterDelivery(long afterMillis, boolean known) {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         GroupQueueKey billing = openQueue();
         long taken = leader.nowMillis.addAndGet(afterMillis);
-        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
 
         assertThat(history(id(1)).events().get(0).committedMillis())
                 .isEqualTo(known ? OptionalLong.of(taken) : OptionalLong.empty());
@@ -507,10 +514,11 @@ class MessageSearchTest {
         long now = leader.nowMillis.get();
         for (int attempt = 1; attempt <= 2; attempt++) {
             Lease rejected = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
-            consume(billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
-            consume(billing, new ProgressChange.Leased(0, 1, rejected));
+            commitConsumerProgress(
+                    billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
+            commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, rejected));
             // As while it is moved.
-            consume(billing, new ProgressChange.Leased(0, 1, rejected.asReleased(true, now + 60_000)));
+            commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, rejected.asReleased(true, now + 60_000)));
         }
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::lastAttempt)
@@ -533,7 +541,7 @@ class MessageSearchTest {
     private MessageHistory history(String id) {
         return new MessageHistoryExplainer(
                         search(),
-                        leader.progress,
+                        leader.groupTable,
                         (group, topic) -> Set.of(),
                         (group, attempt) -> attempt >= 2,
                         leader.clock)
@@ -544,7 +552,7 @@ class MessageSearchTest {
         return history(id).events().stream().map(MessageHistory.Event::type);
     }
 
-    private void consume(GroupQueueKey queue, ProgressChange... changes) {
+    private void commitConsumerProgress(GroupQueueKey queue, ProgressChange... changes) {
         leader.commit(new UpdateConsumerProgress(
                 leader.nowMillis.get(),
                 List.of(queue.group()),
@@ -608,7 +616,7 @@ class MessageSearchTest {
         send("bills", 1, "first");
         long now = leader.nowMillis.get();
         CompactBatch batch = CompactBatch.of(
-                CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), now, topicId("bills")));
+                CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, 0, 0, 0), now, topicId("bills")));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(now, "", "bills", batch)), 0);
         assertThat(searchAllPages("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
 
@@ -637,7 +645,7 @@ class MessageSearchTest {
                     .isEqualTo(Code.OK);
             sent.add(id(i));
         }
-        partBytes = Long.MAX_VALUE; // Nothing has a filter.
+        logBytesPerIndexPart = Long.MAX_VALUE; // Nothing has a filter.
         AtomicLong now = new AtomicLong();
         nanoClock = () -> now.addAndGet(Duration.ofSeconds(3).toNanos());
 
@@ -669,8 +677,8 @@ class MessageSearchTest {
     private void copyPendingAndTrim() {
         long last = leader.raft.status().lastIndex();
         List<CopyPendingToStore.Message> kept = new ArrayList<>();
-        leader.pendingTable.scanInLog(0, Long.MAX_VALUE, message -> {
-            PendingMessage whole = leader.pendingReader.withBytes(message).orElseThrow();
+        leader.pendingTable.scanMessagesInLog(0, Long.MAX_VALUE, message -> {
+            PendingMessage whole = leader.pendingReader.loadPayload(message).orElseThrow();
             return kept.add(new CopyPendingToStore.Message(whole.ticket(), whole.tagHash(), whole.bytes()));
         });
         leader.commit(new CopyPendingToStore(leader.nowMillis.get(), kept, List.of()));
@@ -745,19 +753,19 @@ class MessageSearchTest {
         for (int i = 0; i < 200; i++) {
             send("orders", i, "k" + i);
         }
-        log.missingBelow = 150;
+        log.firstAvailableIndex = 150;
         search();
         NavigableMap<Long, IndexedLogRange> parts = search().index().files().ranges();
         await().until(() -> parts.containsKey(150L));
 
-        log.missingBelow = 0;
+        log.firstAvailableIndex = 0;
 
         await().until(() -> parts.containsKey(1L));
         awaitIndex();
     }
 
     @Test
-    void unreadableFilterFileIsIgnored() throws IOException {
+    void unreadableBloomFilterFileIsIgnored() throws IOException {
         Files.createDirectory(directory.resolve("0000000007.filters"));
         for (int i = 0; i < 100; i++) {
             send("orders", i, "k" + i);
@@ -787,8 +795,8 @@ class MessageSearchTest {
         for (int i = 0; i < 200; i++) {
             send("orders", i, "early");
         }
-        log.uncachedBelow = leader.raft.status().lastIndex() + 1;
-        busy = true;
+        log.firstCachedIndex = leader.raft.status().lastIndex() + 1;
+        writeRateIsHigh = true;
         LogIndexer index = search().index();
         await().pollInterval(Duration.ofMillis(10)).until(() -> {
             for (int i = 0; i < 20; i++) {
@@ -796,10 +804,10 @@ class MessageSearchTest {
             }
             return !index.files().ranges().isEmpty();
         });
-        assertThat(index.files().ranges().firstKey()).isGreaterThanOrEqualTo(log.uncachedBelow);
+        assertThat(index.files().ranges().firstKey()).isGreaterThanOrEqualTo(log.firstCachedIndex);
         assertThat(log.diskReads).hasValue(0);
 
-        busy = false;
+        writeRateIsHigh = false;
 
         long last = index.files().ranges().lastEntry().getValue().toIndex();
         await().until(() -> LongStream.rangeClosed(1, last)
@@ -825,7 +833,7 @@ class MessageSearchTest {
 
     /** Commands that the applier rejected, and outcomes from before a backward seek, do not count. */
     @Test
-    void messageHistoryHasOnlyEffectiveEvents() {
+    void messageHistoryOmitsCommandsThatHadNoEffect() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
@@ -834,23 +842,23 @@ class MessageSearchTest {
         long now = leader.nowMillis.get();
         Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
 
-        consume(billing, new ProgressChange.Leased(0, 1, lease.asUndelivered()));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, lease.asUndelivered()));
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD);
 
-        consume(billing, new ProgressChange.Leased(0, 1, lease));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, lease));
         assertThat(moveToDlq(billing, 6)).isEqualTo(ConditionalEnqueueApplier.Outcome.NO_CAUSE);
         assertThat(eventTypes(id(1))).containsExactly(EventType.STORED, EventType.TAKEN);
 
         assertThat(moveToDlq(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
         assertThat(eventTypes(id(1))).endsWith(EventType.DEAD_LETTER);
-        assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DEAD_LETTER);
+        assertThat(deliveryStateInTopic(topicId)).isEqualTo(MessageHistory.DeliveryState.DEAD_LETTER);
 
-        consume(billing, new ProgressChange.OffsetReset(0, 6));
-        consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 7, "c1", 0, true)));
-        consume(billing, new ProgressChange.Acked(0, 1));
-        assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DONE);
+        commitConsumerProgress(billing, new ProgressChange.OffsetReset(0, 6));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 7, "c1", 0, true)));
+        commitConsumerProgress(billing, new ProgressChange.Acked(0, 1));
+        assertThat(deliveryStateInTopic(topicId)).isEqualTo(MessageHistory.DeliveryState.DONE);
     }
 
     @Test
@@ -861,26 +869,26 @@ class MessageSearchTest {
         int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
         GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
         GroupQueueKey audit = new GroupQueueKey("audit", topicId, queueId);
-        consume(audit, new ProgressChange.Opened(0));
-        consume(audit, new ProgressChange.OffsetReset(0, 6));
-        consume(billing, new ProgressChange.Opened(0));
+        commitConsumerProgress(audit, new ProgressChange.Opened(0));
+        commitConsumerProgress(audit, new ProgressChange.OffsetReset(0, 6));
+        commitConsumerProgress(billing, new ProgressChange.Opened(0));
         Lease lease = new Lease(1, leader.nowMillis.get() + 1000, 5, "c1", 0, true);
-        consume(billing, new ProgressChange.Leased(0, 1, lease));
-        consume(billing, new ProgressChange.Acked(0, 1));
-        consume(billing, new ProgressChange.OffsetReset(1, 6));
-        consume(billing, new ProgressChange.Skipped(1));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, lease));
+        commitConsumerProgress(billing, new ProgressChange.Acked(0, 1));
+        commitConsumerProgress(billing, new ProgressChange.OffsetReset(1, 6));
+        commitConsumerProgress(billing, new ProgressChange.Skipped(1));
         // As where messages come in order.
-        consume(billing, new ProgressChange.OffsetReset(0, 7), new ProgressChange.Acked(0, 1));
+        commitConsumerProgress(billing, new ProgressChange.OffsetReset(0, 7), new ProgressChange.Acked(0, 1));
 
         assertThat(eventTypes(id(1))).containsExactly(EventType.STORED, EventType.TAKEN, EventType.ACKNOWLEDGED);
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.DONE);
 
-        consume(billing, new ProgressChange.OffsetReset(0, 8));
-        consume(billing, new ProgressChange.Leased(0, 1, lease));
-        consume(billing, new ProgressChange.Skipped(0), new ProgressChange.Acked(0, 1));
-        consume(billing, new ProgressChange.OffsetReset(1, 9));
+        commitConsumerProgress(billing, new ProgressChange.OffsetReset(0, 8));
+        commitConsumerProgress(billing, new ProgressChange.Leased(0, 1, lease));
+        commitConsumerProgress(billing, new ProgressChange.Skipped(0), new ProgressChange.Acked(0, 1));
+        commitConsumerProgress(billing, new ProgressChange.OffsetReset(1, 9));
 
         assertThat(eventTypes(id(1)))
                 .endsWith(EventType.ACKNOWLEDGED, EventType.WENT_BACK, EventType.TAKEN, EventType.PASSED_OVER);
@@ -896,12 +904,12 @@ class MessageSearchTest {
                 .isEqualTo(Code.OK);
         sendDelayed(2, 1);
         List<Long> tickets = new ArrayList<>();
-        leader.pendingTable.scanInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
+        leader.pendingTable.scanMessagesInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
         long last = leader.raft.status().lastIndex();
         for (int i = 0; i < 2; i++) {
             PendingMessage held = leader.pendingTable
                     .find(tickets.get(i))
-                    .flatMap(leader.pendingReader::withBytes)
+                    .flatMap(leader.pendingReader::loadPayload)
                     .orElseThrow();
             leader.commit(new ConditionalEnqueue(
                     leader.nowMillis.get(),
@@ -921,7 +929,7 @@ class MessageSearchTest {
                 .build();
     }
 
-    private MessageHistory.DeliveryState stateIn(int topicId) {
+    private MessageHistory.DeliveryState deliveryStateInTopic(int topicId) {
         return history(id(1)).groupStatuses().stream()
                 .filter(fate -> fate.position().topicId() == topicId)
                 .findFirst()
@@ -939,7 +947,7 @@ class MessageSearchTest {
 
     /** Older programs named files so where the language of the system has Persian digits. */
     @Test
-    void filterFilesWithLocalizedDigitsRemainUsable() throws IOException {
+    void bloomFilterFilesWithLocalizedDigitsRemainUsable() throws IOException {
         for (int i = 0; i < 100; i++) {
             send("orders", i, "key" + i);
         }

@@ -36,10 +36,10 @@ final class AdminDependencyStubs implements AutoCloseable {
     private static final InstantSource CLOCK = InstantSource.system();
 
     /** By method of a part, and each on which it was called. */
-    private final Set<String> threads = ConcurrentHashMap.newKeySet();
+    private final Set<String> recordedThreads = ConcurrentHashMap.newKeySet();
 
     private final SingleNodeLeader leader;
-    final BlockingQueue<Runnable> awaitingRegistration = new LinkedBlockingQueue<>();
+    final BlockingQueue<Runnable> tasksAwaitingRegistration = new LinkedBlockingQueue<>();
     private final AdminDependencies dependencies;
 
     /** @param directory for files that the parts need */
@@ -48,7 +48,7 @@ final class AdminDependencyStubs implements AutoCloseable {
         var authorizer = new ClientAuthorizer(SECRET, CLOCK, () -> 0);
         var quotas = new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0);
         var creationQuotas = new CreationQuotas(
-                authorizer, quotas, leader.state().topics(), leader.state().progress(), () -> 0);
+                authorizer, quotas, leader.state().topics(), leader.state().consumerGroups(), () -> 0);
         dependencies = new AdminDependencies(
                 "g1",
                 recordingProxy(RaftNode.class, Optional.of(leader.raft())),
@@ -61,7 +61,7 @@ final class AdminDependencyStubs implements AutoCloseable {
                 authorizer,
                 creationQuotas,
                 SECRET,
-                awaitingRegistration::add,
+                tasksAwaitingRegistration::add,
                 new AdminDependencies.ProcessControls(
                         time -> recordThread("drain"),
                         request -> ReloadResponse.getDefaultInstance(),
@@ -73,8 +73,8 @@ final class AdminDependencyStubs implements AutoCloseable {
         return dependencies;
     }
 
-    Set<String> threads() {
-        return threads;
+    Set<String> recordedThreads() {
+        return recordedThreads;
     }
 
     AdminRpcTable rpcTable() {
@@ -84,7 +84,7 @@ final class AdminDependencyStubs implements AutoCloseable {
         return new AdminRpcTable(
                 dependencies,
                 peerClient,
-                new FeatureLevelHandler(dependencies.leader().upgrade(), peerClient),
+                new FeatureLevelHandler(dependencies.leader().featureLevelComponents(), peerClient),
                 new AuditRecorder(dependencies, peerClient, CLOCK),
                 CLOCK);
     }
@@ -106,7 +106,7 @@ final class AdminDependencyStubs implements AutoCloseable {
     }
 
     private void recordThread(String what) {
-        threads.add(Thread.currentThread().getName() + " " + what);
+        recordedThreads.add(Thread.currentThread().getName() + " " + what);
     }
 
     @Override

@@ -102,7 +102,7 @@ class AdminListenerTest {
             }
         }
 
-        assertThat(stubs.threads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
+        assertThat(stubs.recordedThreads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
     }
 
     @Test
@@ -119,9 +119,9 @@ class AdminListenerTest {
     }
 
     private void assertWaitsForRegistration(Future<?> response) {
-        await().until(() -> response.isDone() || !stubs.awaitingRegistration.isEmpty());
+        await().until(() -> response.isDone() || !stubs.tasksAwaitingRegistration.isEmpty());
         assertThat(response).isNotDone();
-        stubs.awaitingRegistration.remove().run();
+        stubs.tasksAwaitingRegistration.remove().run();
         assertThat(response).succeedsWithin(Duration.ofSeconds(60));
     }
 

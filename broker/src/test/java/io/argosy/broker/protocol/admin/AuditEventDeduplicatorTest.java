@@ -15,17 +15,17 @@ class AuditEventDeduplicatorTest {
     @Test
     void retriesOfAFailedChangeShareItsAuditEventForAMinute() {
         assertThat(deduplicator.onChangeStarted("anna", "promote 4", 0)).isEmpty();
-        deduplicator.allowReuse("anna", "promote 4", List.of(7L), 0);
+        deduplicator.allowEventReuse("anna", "promote 4", List.of(7L), 0);
         assertThat(deduplicator.onChangeStarted("anna", "promote 4", MINUTE)).containsExactly(7L);
 
-        deduplicator.allowReuse("anna", "promote 4", List.of(7L), 0);
+        deduplicator.allowEventReuse("anna", "promote 4", List.of(7L), 0);
         assertThat(deduplicator.onChangeStarted("anna", "promote 4", MINUTE + 1))
                 .isEmpty();
     }
 
     @Test
     void eachSuccessfulChangeGetsItsOwnAuditEvent() {
-        deduplicator.allowReuse("anna", "grant", List.of(7L), 0);
+        deduplicator.allowEventReuse("anna", "grant", List.of(7L), 0);
         assertThat(deduplicator.onChangeStarted("anna", "grant", 0)).containsExactly(7L);
 
         assertThat(deduplicator.onChangeStarted("anna", "grant", 0))
@@ -36,7 +36,7 @@ class AuditEventDeduplicatorTest {
     /** Grant, revoke, and grant again are three changes. */
     @Test
     void interveningChangeEndsDeduplication() {
-        deduplicator.allowReuse("anna", "grant", List.of(7L), 0);
+        deduplicator.allowEventReuse("anna", "grant", List.of(7L), 0);
         assertThat(deduplicator.onChangeStarted("bob", "revoke", 0)).isEmpty();
         assertThat(deduplicator.onChangeStarted("anna", "revoke", 0)).isEmpty();
 
@@ -46,7 +46,7 @@ class AuditEventDeduplicatorTest {
     @Test
     void onlyRecentEventsAreKeptForDeduplication() {
         for (int i = 0; i <= 100; i++) {
-            deduplicator.allowReuse("caller " + i, "promote", List.of((long) i), 0);
+            deduplicator.allowEventReuse("caller " + i, "promote", List.of((long) i), 0);
         }
 
         assertThat(deduplicator.onChangeStarted("caller 0", "promote", 0)).isEmpty();

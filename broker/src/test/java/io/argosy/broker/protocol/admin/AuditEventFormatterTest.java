@@ -47,7 +47,7 @@ class AuditEventFormatterTest {
     }
 
     private <Q> Optional<AuditEventFormatter.AuditText> format(MethodDescriptor<Q, ?> method, Q request) {
-        return formatter.of(rpcTable.row(method).audit(), request);
+        return formatter.of(rpcTable.policyOf(method).audit(), request);
     }
 
     /** The service cannot be built without one. */
@@ -62,7 +62,7 @@ class AuditEventFormatterTest {
     void everyRequestThatIsNotKnownToBeReadOnlyIsAudited() {
         List<String> reading = new ArrayList<>();
         for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
-            if (!rpcTable.row(method).audit().isMutating()) {
+            if (!rpcTable.policyOf(method).audit().isMutating()) {
                 reading.add(method.getBareMethodName());
                 continue;
             }

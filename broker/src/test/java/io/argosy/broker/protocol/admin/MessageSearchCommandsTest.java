@@ -42,7 +42,7 @@ class MessageSearchCommandsTest {
                 leader.topics,
                 new AdminDependencies.MessageLookup() {
                     @Override
-                    public MessageSearch.Page find(MessageSearchQuery query) {
+                    public MessageSearch.Page findMessages(MessageSearchQuery query) {
                         return search.get();
                     }
 
@@ -54,7 +54,7 @@ class MessageSearchCommandsTest {
                 new AccessAuditor(InstantSource.system()));
     }
 
-    private static CompletableFuture<FindMessagesResponse> find(MessageSearchCommands commands) {
+    private static CompletableFuture<FindMessagesResponse> findMessages(MessageSearchCommands commands) {
         CompletableFuture<FindMessagesResponse> response = new CompletableFuture<>();
         StreamObserver<FindMessagesResponse> responses = new StreamObserver<>() {
             @Override
@@ -95,15 +95,15 @@ class MessageSearchCommandsTest {
         // On two cores, the common pool may have only one thread.
         Executor ownThread = task -> new Thread(task, "search").start();
         List<CompletableFuture<FindMessagesResponse>> first = List.of(
-                CompletableFuture.supplyAsync(() -> find(commands).join(), ownThread),
-                CompletableFuture.supplyAsync(() -> find(commands).join(), ownThread));
+                CompletableFuture.supplyAsync(() -> findMessages(commands).join(), ownThread),
+                CompletableFuture.supplyAsync(() -> findMessages(commands).join(), ownThread));
         begun.await();
 
-        assertRetriableRejection(find(commands));
+        assertRetriableRejection(findMessages(commands));
         end.countDown();
 
         first.forEach(response -> assertThat(response.join().getEnd()).isEqualTo("1:0"));
-        assertOk(find(commands).join().getStatus());
+        assertOk(findMessages(commands).join().getStatus());
     }
 
     private static void await(CountDownLatch latch) {
@@ -116,7 +116,7 @@ class MessageSearchCommandsTest {
 
     @Test
     void replicaThatRebuildsItsLogRejectsSearches() {
-        assertRetriableRejection(find(commands(() -> {
+        assertRetriableRejection(findMessages(commands(() -> {
             throw new NotCommittedException("a snapshot takes the place of the log");
         })));
     }

@@ -41,7 +41,7 @@ final class ReplicaStopReasonExchangeTest {
         List<StoppedReplica> told = new ArrayList<>();
 
         assertThatCode(() -> exchange.announce(3, 65, "damaged")).doesNotThrowAnyException();
-        exchange.setSender(report -> {
+        exchange.setBroadcaster(report -> {
             told.add(report);
             return CompletableFuture.failedFuture(new IllegalStateException("gone"));
         });

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class TransactionHandlerTest {
 
     private static String statusMessage(int asked, int listed, boolean more) {
-        return TransactionHandler.listStatus(
+        return TransactionHandler.statusOfListResponse(
                         ListTransactionsRequest.newBuilder().setLimit(asked).build(), listed, more)
                 .getMessage();
     }

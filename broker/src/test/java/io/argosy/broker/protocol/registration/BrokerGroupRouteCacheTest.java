@@ -67,7 +67,7 @@ final class BrokerGroupRouteCacheTest {
     @BeforeEach
     void start() throws Exception {
         NettyServerBuilder builder =
-                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+                PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         nameServer = builder.addService(new RoutesService(table)).build().start();
         routeCache = new BrokerGroupRouteCache(
@@ -80,15 +80,15 @@ final class BrokerGroupRouteCacheTest {
     }
 
     /** Restarts the broker and the name server, which forgets all broker groups. */
-    private void restartBoth() throws Exception {
+    private void restartBrokerAndNameServer() throws Exception {
         stop();
         table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
         start();
-        connect();
+        connectToNameServer();
     }
 
     /** A request has one second, which the handshakes of a new connection can exceed on a busy machine. */
-    private void connect() {
+    private void connectToNameServer() {
         routeCache.refresh(() -> {});
         await().until(() -> routeCache.possibleSettingsSources().isPresent());
     }
@@ -106,7 +106,7 @@ final class BrokerGroupRouteCacheTest {
     private RouteTable.RegistrationSession register(
             String group, SeparateNamespaces settings, long version, boolean autoCreate, String... topics) {
         RouteTable.RegistrationSession session = table.openSession();
-        session.applyFull(
+        session.applyFullRegistration(
                 new ReplicaRegistration(
                         1,
                         new RegistrationFencingToken(group, new UUID(7, group.hashCode()), 0, 3, Optional.of(1)),
@@ -145,9 +145,9 @@ final class BrokerGroupRouteCacheTest {
         return session;
     }
 
-    private Optional<String> creationProblem(String topic) throws Exception {
+    private Optional<String> topicCreationError(String topic) throws Exception {
         CompletableFuture<Optional<String>> reason = new CompletableFuture<>();
-        routeCache.checkCreation(topic, reason::complete);
+        routeCache.checkTopicCreation(topic, reason::complete);
         return reason.get(60, TimeUnit.SECONDS);
     }
 
@@ -176,7 +176,7 @@ final class BrokerGroupRouteCacheTest {
         assertThat(routeCache.possibleSettingsSources())
                 .as("no name server has answered")
                 .isEmpty();
-        register("g1", new ClientNamespaces().toProto(), 1, true);
+        register("g1", new ClientNamespaces().namespacesProto(), 1, true);
         register("g3", 1, true); // An older program, which does not tell.
 
         routeCache.start();
@@ -185,7 +185,7 @@ final class BrokerGroupRouteCacheTest {
                 .hasValueSatisfying(groups -> assertThat(groups)
                         .singleElement()
                         .satisfies(group -> assertThat(group.name()).isEqualTo("g3"))));
-        register("g3", new ClientNamespaces().toProto(), 1, true);
+        register("g3", new ClientNamespaces().namespacesProto(), 1, true);
         await().untilAsserted(
                         () -> assertThat(routeCache.possibleSettingsSources()).contains(List.of()));
         register("g1", SeparateNamespaces.newBuilder().setVersion(1).build(), 1, true);
@@ -195,59 +195,59 @@ final class BrokerGroupRouteCacheTest {
 
     @Test
     void topicJustCreatedInAnotherGroupIsNotCreatedLocally() throws Exception {
-        connect();
+        connectToNameServer();
         register("g3", 1, true, "orders");
 
-        assertThat(creationProblem("orders"))
+        assertThat(topicCreationError("orders"))
                 .contains("it is hosted on broker group g3 (127.0.0.1:4711): refresh its route");
-        String topic = topicOf("g2", "g3");
-        assertThat(creationProblem(topic)).isEmpty();
+        String topic = topicRoutedToFirstGroup("g2", "g3");
+        assertThat(topicCreationError(topic)).isEmpty();
         register("g3", 2, true, "orders", topic);
-        assertThat(creationProblem(topic)).isPresent();
+        assertThat(topicCreationError(topic)).isPresent();
     }
 
     @Test
     void fifoTopicIsNotCreatedAgainWhileItsBrokerGroupIsUnknownToTheNameServer() throws Exception {
-        connect();
+        connectToNameServer();
         register("g1", 1, true, "fifo-steps", "orders");
-        assertThat(creationProblem("fifo-steps")).isPresent();
+        assertThat(topicCreationError("fifo-steps")).isPresent();
 
         table.expire(nowNanos + Duration.ofDays(2).toNanos());
-        assertThat(creationProblem("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
-        restartBoth();
+        assertThat(topicCreationError("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
+        restartBrokerAndNameServer();
 
-        assertThat(creationProblem("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
-        assertThat(creationProblem("orders")).isEmpty();
-        assertThat(creationProblem("fifo-new")).isEmpty();
+        assertThat(topicCreationError("fifo-steps").orElseThrow()).contains("FIFO topic of broker group g1");
+        assertThat(topicCreationError("orders")).isEmpty();
+        assertThat(topicCreationError("fifo-new")).isEmpty();
     }
 
     @Test
     void fifoTopicCanBeCreatedAgainOnceItsBrokerGroupHasDeletedIt() throws Exception {
-        connect();
+        connectToNameServer();
         register("g1", 1, false, "fifo-steps");
-        assertThat(creationProblem("fifo-steps")).isPresent();
+        assertThat(topicCreationError("fifo-steps")).isPresent();
 
         register("g1", 2, false);
-        assertThat(creationProblem("fifo-steps")).isEmpty();
-        restartBoth();
+        assertThat(topicCreationError("fifo-steps")).isEmpty();
+        restartBrokerAndNameServer();
 
-        assertThat(creationProblem("fifo-steps")).isEmpty();
+        assertThat(topicCreationError("fifo-steps")).isEmpty();
     }
 
     @Test
-    void readersOfADeadGroupAreKnownOnceItsTopicsAreCreatedElsewhere() throws Exception {
-        connect();
+    void consumersOfADeadBrokerGroupAreKnownOnceItsTopicsAreCreatedElsewhere() throws Exception {
+        connectToNameServer();
         register("g1", 1, true, "orders");
         for (int minutes = 0; minutes < 10; minutes++) {
             nowNanos += Duration.ofMinutes(1).toNanos();
             register("g1", 1, true, "orders");
         }
-        assertThat(creationProblem("orders")).isPresent();
+        assertThat(topicCreationError("orders")).isPresent();
         assertThat(routeCache.formerConsumerGroups("orders")).isEmpty();
 
         table.expire(nowNanos + Duration.ofMinutes(3).toNanos());
 
-        assertThat(creationProblem("orders")).isEmpty();
+        assertThat(topicCreationError("orders")).isEmpty();
         assertThat(routeCache.formerConsumerGroups("orders")).containsExactly("late");
         assertThat(routeCache.formerConsumerGroups("bills")).isEmpty();
     }
@@ -259,7 +259,7 @@ final class BrokerGroupRouteCacheTest {
         ClusterRoutes routes = new ClusterRoutes(
                 new RouteSource() {
                     @Override
-                    public List<BrokerGroup> groups() {
+                    public List<BrokerGroup> routedGroupNames() {
                         return List.of(alone);
                     }
 
@@ -271,18 +271,18 @@ final class BrokerGroupRouteCacheTest {
                 routeCache);
         assertThat(routes.placements("t").get(0).group().available()).isTrue();
 
-        connect();
+        connectToNameServer();
         RouteTable.RegistrationSession session = register("g2", 1, true);
-        creationProblem("t");
-        assertThat(routes.groups().get(0).available()).isTrue();
+        topicCreationError("t");
+        assertThat(routes.routedGroupNames().get(0).available()).isTrue();
 
-        session.closed();
-        creationProblem("t");
+        session.onStreamClosed();
+        topicCreationError("t");
         assertThat(routes.placements("t").get(0).group().available()).isFalse();
     }
 
     /** One that routes send to the first of the two groups. */
-    private static String topicOf(String first, String other) {
+    private static String topicRoutedToFirstGroup(String first, String other) {
         return IntStream.range(0, 100)
                 .mapToObj(number -> "new" + number)
                 .filter(topic -> TopicPlacementPolicy.rankGroups(topic, List.of(first, other), name -> name)
@@ -294,23 +294,23 @@ final class BrokerGroupRouteCacheTest {
 
     @Test
     void unknownTopicsAreCreatedWhereRoutesSendTheirFirstMessage() throws Exception {
-        connect();
+        connectToNameServer();
         register("g0", 1, false);
-        assertThat(creationProblem(topicOf("g0", "g2"))).isEmpty();
+        assertThat(topicCreationError(topicRoutedToFirstGroup("g0", "g2"))).isEmpty();
 
         register("g1", 1, true);
 
-        assertThat(creationProblem(topicOf("g1", "g2")))
+        assertThat(topicCreationError(topicRoutedToFirstGroup("g1", "g2")))
                 .contains("it is being created in broker group g1 (127.0.0.1:4711): refresh its route");
-        assertThat(creationProblem(topicOf("g2", "g1"))).isEmpty();
+        assertThat(topicCreationError(topicRoutedToFirstGroup("g2", "g1"))).isEmpty();
     }
 
     /** An older replica refuses the first message if a group with an earlier name creates topics. */
     @Test
     void whileAnyReplicaIsOlderNameServersAndBrokersChooseTheFirstGroupByName() throws Exception {
-        connect();
+        connectToNameServer();
         RouteEncoder nameServerRoutes = new RouteEncoder(new RouteTableSource(table));
-        String topic = topicOf("g2", "g1");
+        String topic = topicRoutedToFirstGroup("g2", "g1");
         register("g0", 1, false);
         register("g1", 1, true);
         register("g2", 1, true);
@@ -321,7 +321,7 @@ final class BrokerGroupRouteCacheTest {
             assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g1");
-            assertThat(creationProblem(topic))
+            assertThat(topicCreationError(topic))
                     .hasValueSatisfying(reason -> assertThat(reason).contains("broker group g1"));
             assertThat(routeCache.usesLegacyAutoCreate(1)).isEqualTo(group.equals("g2"));
 
@@ -330,7 +330,7 @@ final class BrokerGroupRouteCacheTest {
             assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g2");
-            assertThat(creationProblem(topic)).isEmpty();
+            assertThat(topicCreationError(topic)).isEmpty();
         }
     }
 
@@ -338,6 +338,6 @@ final class BrokerGroupRouteCacheTest {
     void topicCreationContinuesWhileNameServersAreUnreachable() throws Exception {
         nameServer.shutdownNow().awaitTermination();
 
-        assertThat(creationProblem("new")).isEmpty();
+        assertThat(topicCreationError("new")).isEmpty();
     }
 }

@@ -19,66 +19,67 @@ final class GroupNameTenureTrackerTest {
     @TempDir
     Path directory;
 
-    private long nanos = -5;
+    private long nowNanos = -5;
     private Instant wallClock = Instant.parse("2026-01-01T00:00:00Z");
 
     @Test
     void nameTenureSurvivesAKill() {
         GroupNameTenureTracker held = open();
-        assertThat(held.seconds(SERVER, GROUP)).isZero();
+        assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isZero();
 
-        accept(held, Duration.ofHours(1));
+        acceptRegistrationsFor(held, Duration.ofHours(1));
 
-        assertThat(held.seconds(SERVER, GROUP)).isEqualTo(3601);
-        assertThat(open().seconds(SERVER, GROUP)).isBetween(1800L, 3601L);
-        assertThat(open().seconds(new HostPort("other", 8082), GROUP)).isZero();
-        assertThat(open().seconds(SERVER, new UUID(2, 2))).isZero();
+        assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isEqualTo(3601);
+        assertThat(open().registrationAgeSeconds(SERVER, GROUP)).isBetween(1800L, 3601L);
+        assertThat(open().registrationAgeSeconds(new HostPort("other", 8082), GROUP))
+                .isZero();
+        assertThat(open().registrationAgeSeconds(SERVER, new UUID(2, 2))).isZero();
     }
 
     @Test
     void wallClockJumpDoesNotExtendTenure() {
         GroupNameTenureTracker held = open();
-        accept(held, Duration.ofMinutes(10));
+        acceptRegistrationsFor(held, Duration.ofMinutes(10));
         wallClock = wallClock.minus(Duration.ofDays(400));
-        accept(held, Duration.ofMinutes(10));
+        acceptRegistrationsFor(held, Duration.ofMinutes(10));
         wallClock = wallClock.plus(Duration.ofHours(20));
-        accept(held, Duration.ofMinutes(10));
+        acceptRegistrationsFor(held, Duration.ofMinutes(10));
 
-        assertThat(held.seconds(SERVER, GROUP)).isEqualTo(1801);
+        assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isEqualTo(1801);
     }
 
     @Test
     void tenureRestartsAfterADayOffline() {
         GroupNameTenureTracker held = open();
-        accept(held, Duration.ofHours(2));
+        acceptRegistrationsFor(held, Duration.ofHours(2));
 
         wallClock = wallClock.plus(GroupNameTenureTracker.CLAIM_EXPIRY);
 
-        assertThat(held.seconds(SERVER, GROUP)).isZero();
-        held.onAccepted(SERVER, GROUP);
-        assertThat(held.seconds(SERVER, GROUP)).isEqualTo(1);
+        assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isZero();
+        held.onRegistrationAccepted(SERVER, GROUP);
+        assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isEqualTo(1);
     }
 
     @Test
     void unreadableFileIsTreatedAsMissing() throws Exception {
         Files.writeString(directory.resolve("registrations"), "what is this\n");
         GroupNameTenureTracker held = open();
-        assertThat(held.seconds(SERVER, GROUP)).isZero();
+        assertThat(held.registrationAgeSeconds(SERVER, GROUP)).isZero();
 
-        held.onAccepted(SERVER, GROUP);
+        held.onRegistrationAccepted(SERVER, GROUP);
 
-        assertThat(open().seconds(SERVER, GROUP)).isEqualTo(1);
+        assertThat(open().registrationAgeSeconds(SERVER, GROUP)).isEqualTo(1);
     }
 
     private GroupNameTenureTracker open() {
-        return new GroupNameTenureTracker(directory, () -> nanos, () -> wallClock);
+        return new GroupNameTenureTracker(directory, () -> nowNanos, () -> wallClock);
     }
 
-    private void accept(GroupNameTenureTracker held, Duration time) {
+    private void acceptRegistrationsFor(GroupNameTenureTracker held, Duration time) {
         for (int second = 0; second <= time.toSeconds(); second++) {
-            held.onAccepted(SERVER, GROUP);
+            held.onRegistrationAccepted(SERVER, GROUP);
             if (second < time.toSeconds()) {
-                nanos += Duration.ofSeconds(1).toNanos();
+                nowNanos += Duration.ofSeconds(1).toNanos();
                 wallClock = wallClock.plusSeconds(1);
             }
         }

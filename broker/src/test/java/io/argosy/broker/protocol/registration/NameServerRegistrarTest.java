@@ -62,17 +62,17 @@ final class NameServerRegistrarTest {
     @TempDir
     Path directory;
 
-    private final List<AutoCloseable> started = new ArrayList<>();
+    private final List<AutoCloseable> resourcesToClose = new ArrayList<>();
     private final FakeTopics topics = new FakeTopics();
     private final AtomicReference<List<GroupRetries>> retries = new AtomicReference<>(List.of());
     private final AtomicReference<Optional<ReportedRaftState>> raftState =
             new AtomicReference<>(Optional.of(new ReportedRaftState("g1", GROUP, 0, 3, true)));
-    private Duration heartbeat = Duration.ofMillis(50);
+    private Duration heartbeatInterval = Duration.ofMillis(50);
 
     @AfterEach
     void stop() throws Exception {
-        for (int i = started.size() - 1; i >= 0; i--) {
-            started.get(i).close();
+        for (int i = resourcesToClose.size() - 1; i >= 0; i--) {
+            resourcesToClose.get(i).close();
         }
     }
 
@@ -140,7 +140,7 @@ final class NameServerRegistrarTest {
 
     @Test
     void unresponsiveNameServerDelaysOnlyTheFirstTopicChange() throws Exception {
-        heartbeat = Duration.ofHours(1);
+        heartbeatInterval = Duration.ofHours(1);
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
         await().until(() -> registrar.isAcceptedBy(server.address().toString()));
@@ -252,7 +252,7 @@ final class NameServerRegistrarTest {
 
     @Test
     void burstOfTopicChangesIsRegisteredWithoutWaitingForAHeartbeat() throws Exception {
-        heartbeat = Duration.ofHours(1);
+        heartbeatInterval = Duration.ofHours(1);
         NameServer server = nameServer(0);
         NameServerRegistrar registrar = registrar(server.address());
         await().until(() -> registrar.isAcceptedBy(server.address().toString()));
@@ -272,7 +272,7 @@ final class NameServerRegistrarTest {
         await().until(() -> owner.isAcceptedBy(before.address().toString()));
         ReportedRaftState other = new ReportedRaftState("g1", new UUID(9, 9), 0, 1, true);
         NameServerRegistrar stranger = registrar(() -> Optional.of(other), 10_999, "stranger", before.address());
-        await().until(() -> stranger.rejectionAtStart().isPresent());
+        await().until(() -> stranger.startupRejectionReason().isPresent());
         owner.close();
         before.close();
 
@@ -296,7 +296,7 @@ final class NameServerRegistrarTest {
     private NameServerRegistrar registrar(
             Supplier<Optional<ReportedRaftState>> who, int clientPort, String dataDir, HostPort... nameServers) {
         NameServerRegistrar registrar = new NameServerRegistrar(
-                new RegistrarConfig(1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), heartbeat),
+                new RegistrarConfig(1, 4711, TopicCatalog.AutoCreate.DEFAULT, List.of(nameServers), heartbeatInterval),
                 () -> List.of(ReplicaAddress.newBuilder()
                         .setReplicaId(1)
                         .setClientHost("127.0.0.1")
@@ -308,7 +308,7 @@ final class NameServerRegistrarTest {
                 who,
                 new GroupNameTenureTracker(dataDir(dataDir), System::nanoTime, InstantSource.system()),
                 new PeerProver(SECRET, "g1/1", new SecureRandom(), Duration.ofSeconds(60)));
-        started.add(registrar);
+        resourcesToClose.add(registrar);
         registrar.start();
         return registrar;
     }
@@ -329,14 +329,14 @@ final class NameServerRegistrarTest {
         RouteTable table = new RouteTable(Duration.ofMinutes(2), startNanos);
         List<RegistrationUpdate> updates = new CopyOnWriteArrayList<>();
         NettyServerBuilder builder =
-                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
+                PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         Server server = builder.addService(new RecordingNameServer(
                         new RegistrationService(table, () -> 0, EncryptionInfo::getDefaultInstance), updates))
                 .build()
                 .start();
         NameServer nameServer = new NameServer(server, new HostPort("127.0.0.1", server.getPort()), table, updates);
-        started.add(nameServer);
+        resourcesToClose.add(nameServer);
         return nameServer;
     }
 
@@ -383,15 +383,15 @@ final class NameServerRegistrarTest {
     }
 
     private static final class FakeTopics implements TopicCatalog {
-        private final TreeMap<String, TopicView> byName = new TreeMap<>();
+        private final TreeMap<String, TopicView> topicsByName = new TreeMap<>();
         private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
         private long version;
 
         void create(String name) {
             Change change;
             synchronized (this) {
-                TopicView topic = topicView(name, byName.size() + 1, 8, Duration.ofDays(3));
-                byName.put(name, topic);
+                TopicView topic = topicView(name, topicsByName.size() + 1, 8, Duration.ofDays(3));
+                topicsByName.put(name, topic);
                 change = new Change.Created(topic, ++version);
             }
             listeners.forEach(listener -> listener.accept(change));
@@ -400,7 +400,7 @@ final class NameServerRegistrarTest {
         void delete(String name) {
             Change change;
             synchronized (this) {
-                byName.remove(name);
+                topicsByName.remove(name);
                 change = new Change.Deleted(name, ++version);
             }
             listeners.forEach(listener -> listener.accept(change));
@@ -408,19 +408,19 @@ final class NameServerRegistrarTest {
 
         @Override
         public synchronized Optional<TopicView> topic(String name) {
-            return Optional.ofNullable(byName.get(name));
+            return Optional.ofNullable(topicsByName.get(name));
         }
 
         @Override
         public synchronized Optional<TopicView> topic(int topicId) {
-            return byName.values().stream()
+            return topicsByName.values().stream()
                     .filter(topic -> topic.topicId() == topicId)
                     .findFirst();
         }
 
         @Override
         public synchronized List<TopicView> all() {
-            return List.copyOf(byName.values());
+            return List.copyOf(topicsByName.values());
         }
 
         @Override

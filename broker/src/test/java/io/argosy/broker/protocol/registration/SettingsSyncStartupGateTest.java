@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class SettingsSyncStartupGateTest {
 
     private long topicsVersion;
-    private boolean groupSettingsTaken = true;
+    private boolean consumerGroupSettingsSynced = true;
     private Optional<List<BrokerGroup>> otherGroups = Optional.empty();
     private final SettingsSyncStartupGate startupGate = new SettingsSyncStartupGate(
             new ClusterSettingsApplier(new InMemoryStateStore()),
@@ -24,7 +24,7 @@ class SettingsSyncStartupGateTest {
                     new Class<?>[] {TopicCatalog.class},
                     (proxy, method, arguments) -> topicsVersion),
             () -> otherGroups,
-            () -> groupSettingsTaken);
+            () -> consumerGroupSettingsSynced);
 
     private static BrokerGroup group(boolean connected) {
         var replica = new Replica(1, "127.0.0.1", 4711, "127.0.0.1:4713", connected, 1);
@@ -45,11 +45,11 @@ class SettingsSyncStartupGateTest {
     @Test
     void newGroupWaitsForTheSettingsOfConsumerGroups() {
         otherGroups = Optional.of(List.of(group(true)));
-        groupSettingsTaken = false;
+        consumerGroupSettingsSynced = false;
         startupGate.onResponse(false);
         assertThat(startupGate.isOpen()).isFalse();
 
-        groupSettingsTaken = true;
+        consumerGroupSettingsSynced = true;
         assertThat(startupGate.isOpen()).isTrue();
     }
 
@@ -88,16 +88,16 @@ class SettingsSyncStartupGateTest {
     void gateStaysClosedWhileOthersAreUnreachableAndNamesTheOverride() {
         otherGroups = Optional.of(List.of(group(true)));
         for (int i = 0; i < SettingsSyncStartupGate.POLLS_MAX; i++) {
-            assertThat(startupGate.problem()).isEmpty();
+            assertThat(startupGate.stillClosedWarning()).isEmpty();
             startupGate.poll();
         }
         assertThat(startupGate.isOpen()).isFalse();
-        assertThat(startupGate.problem())
+        assertThat(startupGate.stillClosedWarning())
                 .hasValueSatisfying(problem -> assertThat(problem).contains("argosy topic create NAME"));
 
         topicsVersion = 1;
 
-        assertThat(startupGate.problem()).isEmpty();
+        assertThat(startupGate.stillClosedWarning()).isEmpty();
     }
 
     @Test

@@ -62,11 +62,11 @@ class AdminQueryHandlerTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = open(1);
+        server = startServer(1);
         adminClient = server.connect();
     }
 
-    private TestRemotingServer open(int replica) throws Exception {
+    private TestRemotingServer startServer(int replica) throws Exception {
         List<ServerServiceDefinition> services = Stream.of(admin, new Leader(), new Telemetry())
                 .map(service ->
                         ServerInterceptors.useMarshalledMessages(service.bindService(), RawBytesMarshaller.INSTANCE))
@@ -82,7 +82,7 @@ class AdminQueryHandlerTest {
 
     private static final class Admin extends AdminGrpc.AdminImplBase {
 
-        volatile long written;
+        volatile long queueMaxOffset;
         volatile TopicType createdTopicType = TopicType.UNRECOGNIZED;
 
         /** A page for each client. */
@@ -140,7 +140,7 @@ class AdminQueryHandlerTest {
                     call,
                     DescribeTopicResponse.newBuilder()
                             .setTopic(TopicInfo.newBuilder().setName("t").setType(createdTopicType))
-                            .addQueues(QueueInfo.newBuilder().setMaxOffset(written))
+                            .addQueues(QueueInfo.newBuilder().setMaxOffset(queueMaxOffset))
                             .build());
         }
 
@@ -195,12 +195,12 @@ class AdminQueryHandlerTest {
 
     @Test
     void everyBrokerNameIsListedWithOnlyReachableReplicaAddresses() throws Exception {
-        RemotingJson brokers = json(adminClient.call(106, Map.of(), "")).object("brokerAddrTable");
+        RemotingJson brokers = json(adminClient.call(106, Map.of(), "")).getObject("brokerAddrTable");
 
-        assertThat(json(adminClient.call(105, Map.of("topic", "t"), "")).objects("brokerDatas"))
+        assertThat(json(adminClient.call(105, Map.of("topic", "t"), "")).getObjectList("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
                 .containsExactlyElementsOf(brokers.members().keySet());
-        assertThat(brokers.object("g1").object("brokerAddrs").toStringMap())
+        assertThat(brokers.getObject("g1").getObject("brokerAddrs").toStringMap())
                 .isEqualTo(Map.of("0", "b2:10911", "3", "b3:10911"));
     }
 
@@ -212,9 +212,9 @@ class AdminQueryHandlerTest {
         RemotingJson cluster = json(adminClient.call(106, Map.of(), ""));
         RemotingJson retries = json(adminClient.call(105, Map.of("topic", "%RETRY%g"), ""));
 
-        assertThat(cluster.object("brokerAddrTable").members()).containsOnlyKeys("g1", "g1/2", "g1/3", "living");
+        assertThat(cluster.getObject("brokerAddrTable").members()).containsOnlyKeys("g1", "g1/2", "g1/3", "living");
         assertThat(adminClient.call(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
-        assertThat(retries.objects("brokerDatas"))
+        assertThat(retries.getObjectList("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
                 .containsExactly("g1", "g1/2", "g1/3", "living");
     }
@@ -226,12 +226,12 @@ class AdminQueryHandlerTest {
 
     @Test
     void groupConfigIncludesAttemptLimitAndPauseState() throws Exception {
-        RemotingJson groups = json(adminClient.call(201, Map.of(), "")).object("subscriptionGroupTable");
+        RemotingJson groups = json(adminClient.call(201, Map.of(), "")).getObject("subscriptionGroupTable");
 
-        assertThat(groups.object("brief").toStringMap())
+        assertThat(groups.getObject("brief").toStringMap())
                 .containsEntry("retryMaxTimes", "2")
                 .containsEntry("consumeEnable", "true");
-        assertThat(groups.object("paused").toStringMap())
+        assertThat(groups.getObject("paused").toStringMap())
                 .containsEntry("retryMaxTimes", "16")
                 .containsEntry("consumeEnable", "false");
     }
@@ -241,7 +241,7 @@ class AdminQueryHandlerTest {
         adminClient.call(17, Map.of("topic", "t", "attributes", "+cleanup.policy=DELETE,+message.type=FIFO"), "");
 
         assertThat(json(adminClient.call(351, Map.of("topic", "t"), ""))
-                        .object("attributes")
+                        .getObject("attributes")
                         .toStringMap())
                 .containsEntry("message.type", "FIFO");
 
@@ -254,10 +254,11 @@ class AdminQueryHandlerTest {
         RemotingJson consumers = json(adminClient.call(203, Map.of("consumerGroup", "g"), ""));
         RemotingJson producers = json(adminClient.call(204, Map.of("producerGroup", "p"), ""));
 
-        assertThat(consumers.objects("connectionSet").get(0).toStringMap()).containsEntry("version", "409");
-        assertThat(consumers.object("subscriptionTable").object("t").members())
+        assertThat(consumers.getObjectList("connectionSet").get(0).toStringMap())
+                .containsEntry("version", "409");
+        assertThat(consumers.getObject("subscriptionTable").getObject("t").members())
                 .containsEntry("tagsSet", List.of("paid", "sent"));
-        assertThat(producers.objects("connectionSet"))
+        assertThat(producers.getObjectList("connectionSet"))
                 .singleElement()
                 .satisfies(producer -> assertThat(producer.toStringMap())
                         .containsEntry("clientId", "b@producer:p")
@@ -272,19 +273,19 @@ class AdminQueryHandlerTest {
     void onlyTheLeaderReportsTopicRates() throws Exception {
         Map<String, String> question = Map.of("statsName", "TOPIC_PUT_NUMS", "statsKey", "t");
         admin.createdTopicType = TopicType.TOPIC_TYPE_NORMAL;
-        try (TestRemotingServer follower = open(2);
+        try (TestRemotingServer follower = startServer(2);
                 TestRemotingServer.Client other = follower.connect()) {
             adminClient.call(315, question, "");
             other.call(315, question, "");
-            admin.written = 72_000;
+            admin.queueMaxOffset = 72_000;
             server.clockOffset = Duration.ofHours(2);
             follower.clockOffset = server.clockOffset;
 
             RemotingJson leader = json(adminClient.call(315, question, ""));
 
-            assertThat(leader.object("statsDay").number("sum")).isEqualTo(72_000);
-            assertThat(leader.object("statsMinute").number("sum")).isCloseTo(600, withinPercentage(2));
-            assertThat(json(other.call(315, question, "")).object("statsDay").number("sum"))
+            assertThat(leader.getObject("statsDay").getLong("sum")).isEqualTo(72_000);
+            assertThat(leader.getObject("statsMinute").getLong("sum")).isCloseTo(600, withinPercentage(2));
+            assertThat(json(other.call(315, question, "")).getObject("statsDay").getLong("sum"))
                     .isZero();
         }
     }
@@ -302,7 +303,7 @@ class AdminQueryHandlerTest {
             asked = consumer.readFrame();
         }
         RemotingFrame response = asked.response(RemotingResponseCode.SUCCESS, "", Map.of(), copyFromUtf8("done"));
-        consumer.socket.getOutputStream().write(response.encodeHead());
+        consumer.socket.getOutputStream().write(response.encodePrefixAndHeader());
         consumer.socket.getOutputStream().write(response.body().toByteArray());
         return asked;
     }
@@ -328,7 +329,7 @@ class AdminQueryHandlerTest {
             assertThat(adminClient
                             .call(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", "b", Map.of()), "")
                             .code())
-                    .isEqualTo(RemotingResponseCode.NOT_ONLINE);
+                    .isEqualTo(RemotingResponseCode.CONSUMER_NOT_ONLINE);
             assertThat(adminClient
                             .call(
                                     RequestCode.GET_CONSUMER_STATE.number(),

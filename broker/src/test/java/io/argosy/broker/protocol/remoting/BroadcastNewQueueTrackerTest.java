@@ -26,7 +26,7 @@ class BroadcastNewQueueTrackerTest {
 
     private List<Integer> addedQueueIds() {
         return IntStream.range(0, 4)
-                .filter(id -> queues.contains("t", id))
+                .filter(id -> queues.isUnpulledNewQueue("t", id))
                 .boxed()
                 .toList();
     }
@@ -37,7 +37,7 @@ class BroadcastNewQueueTrackerTest {
         assertThat(addedQueueIds()).containsExactly(2, 3);
 
         heartbeat(BROADCAST, 4);
-        queues.pulled("t", 2, topic -> 4);
+        queues.onPulled("t", 2, topic -> 4);
 
         assertThat(addedQueueIds()).containsExactly(3);
     }

@@ -34,7 +34,7 @@ final class CachingRouteSourceTest implements RouteSource {
     }
 
     @Override
-    public List<BrokerGroup> groups() {
+    public List<BrokerGroup> routedGroupNames() {
         return List.of(new BrokerGroup("g1", Optional.empty(), term, Optional.empty(), List.of(), Optional.empty()));
     }
 

@@ -102,7 +102,7 @@ class GoAndCppClientsTest {
     @ValueSource(ints = {CREATE_TOPIC, DELETE_TOPIC, CONSUMER_LIST})
     void failedRequestGetsNoResponseIfTheClientIgnoresTheResponseCode(int code) throws IOException {
         Map<String, String> fields = Map.of("topic", "t", "consumerGroup", "g");
-        server.closed = Optional.of("an upgrade is in progress");
+        server.closedReason = Optional.of("an upgrade is in progress");
 
         send(code, fields, "");
         int ofJava = client.send(code, fields, "");
@@ -114,7 +114,7 @@ class GoAndCppClientsTest {
 
     @Test
     void otherFailedRequestsGetTheirError() throws IOException {
-        server.closed = Optional.of("an upgrade is in progress");
+        server.closedReason = Optional.of("an upgrade is in progress");
 
         assertThat(call(RequestCode.SEND.number(), Map.of(), "").code()).isEqualTo(RemotingResponseCode.ERROR);
     }
@@ -147,7 +147,8 @@ class GoAndCppClientsTest {
         pull("t");
 
         assertThat(filters)
-                .containsExactly(RemotingClientSessions.expression(RemotingClientSessions.filter(SQL, "SQL92")));
+                .containsExactly(
+                        RemotingClientSessions.toFilterExpression(RemotingClientSessions.filter(SQL, "SQL92")));
     }
 
     @Test
@@ -155,7 +156,7 @@ class GoAndCppClientsTest {
         pull("%RETRY%g");
 
         assertThat(filters)
-                .containsExactly(RemotingClientSessions.expression(RemotingClientSessions.filter("*", "TAG")));
+                .containsExactly(RemotingClientSessions.toFilterExpression(RemotingClientSessions.filter("*", "TAG")));
     }
 
     /** After its own timeout of 5 seconds, the C++ client assumes "no offset" and skips to the end of the queue. */

@@ -65,7 +65,10 @@ class HeartbeatsTest {
     @BeforeEach
     void start() throws Exception {
         server = TestRemotingServer.open(
-                1, List.of(bytes(sessions), ServerInterceptors.intercept(bytes(new Leader()), new Watchers())));
+                1,
+                List.of(
+                        withRawBytesMarshaller(sessions),
+                        ServerInterceptors.intercept(withRawBytesMarshaller(new Leader()), new Watchers())));
     }
 
     @AfterEach
@@ -73,7 +76,7 @@ class HeartbeatsTest {
         server.close();
     }
 
-    private static ServerServiceDefinition bytes(BindableService service) {
+    private static ServerServiceDefinition withRawBytesMarshaller(BindableService service) {
         return ServerInterceptors.useMarshalledMessages(service.bindService(), RawBytesMarshaller.INSTANCE);
     }
 
@@ -148,7 +151,7 @@ class HeartbeatsTest {
      */
     @Test
     void memberRejoinsWhenItsAccessKeyMapsToAnotherUser() throws Exception {
-        String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
+        String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumerJson("own", "t", "a = 1") + "]}";
         try (TestRemotingServer.Client client = server.connect()) {
             client.call(HEARTBEAT, Map.of(), said);
             assertThat(watchingUsers).containsOnly("");
@@ -165,7 +168,7 @@ class HeartbeatsTest {
                 HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"consumerDataSet\":[" + String.join(",", consumers) + "]}");
     }
 
-    private static String consumer(String group, String topic, String filter) {
+    private static String consumerJson(String group, String topic, String filter) {
         return "{\"groupName\":\"" + group + "\",\"subscriptionDataSet\":[{\"topic\":\"" + topic
                 + "\",\"expressionType\":\"SQL92\",\"subString\":\"" + filter + "\"}]}";
     }
@@ -173,19 +176,19 @@ class HeartbeatsTest {
     @Test
     void subscriptionAppliesToItsGroupOnlyIfTheClientHasPermission() throws Exception {
         try (TestRemotingServer.Client client = server.connect()) {
-            heartbeat(client, consumer("own", "t", "a = 1"));
+            heartbeat(client, consumerJson("own", "t", "a = 1"));
             assertThat(server.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 1");
 
             for (String filter : List.of("a = 1", "a = 1", "a = 2")) {
-                heartbeat(client, consumer("own", "t", "a = 1"), consumer("foreign", "t", filter));
+                heartbeat(client, consumerJson("own", "t", "a = 1"), consumerJson("foreign", "t", filter));
                 assertThat(server.clients.filters.find("foreign", "t")).isEmpty();
             }
 
-            heartbeat(client, consumer("own", "t", "a = 3"));
+            heartbeat(client, consumerJson("own", "t", "a = 3"));
             assertThat(server.clients.filters.find("own", "t").orElseThrow().text())
                     .isEqualTo("a = 3");
-            assertThat(heartbeat(client, consumer("own", "secret", "a = 4")).code())
+            assertThat(heartbeat(client, consumerJson("own", "secret", "a = 4")).code())
                     .isEqualTo(RemotingResponseCode.NO_PERMISSION);
             assertThat(server.clients.filters.find("own", "secret")).isEmpty();
         }
@@ -201,7 +204,9 @@ class HeartbeatsTest {
                     .isEqualTo(OfferResult.SENT);
             assertThat(server.clients.sendTransactionCheck("other", "t", "", question))
                     .isEqualTo(OfferResult.GONE);
-            server.limits.responses().forceReserve(server.limits.responses().max());
+            server.limits
+                    .responseBudget()
+                    .forceReserve(server.limits.responseBudget().capacityBytes());
             assertThat(server.clients.sendTransactionCheck("p", "t", "", question))
                     .isEqualTo(OfferResult.BUSY);
         }
@@ -211,7 +216,7 @@ class HeartbeatsTest {
     @Test
     void replyGoesOnlyToTheRequestingClient() throws Exception {
         String name = "{\"clientID\":\"10.0.0.1@7\"}";
-        String question = RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, "10.0.0.1@7"));
+        String question = RemotingProperties.encode(Map.of(RemotingProperties.REPLY_TO, "10.0.0.1@7"));
         try (TestRemotingServer.Client thief = server.connect();
                 TestRemotingServer.Client shop = server.connect();
                 TestRemotingServer.Client other = server.connect()) {
@@ -226,7 +231,7 @@ class HeartbeatsTest {
             String to = RemotingMessageCodec.properties(
                             sessions.sentMessage, RemotingMessageProperties.of(sessions.sentMessage), "")
                     .getOrDefault(RemotingProperties.REPLY_TO, "");
-            String properties = RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, to));
+            String properties = RemotingProperties.encode(Map.of(RemotingProperties.REPLY_TO, to));
             other.send(RequestCode.REPLY.number(), Map.of("AccessKey", "other", "properties", properties), "because");
 
             RemotingFrame pushed = shop.readFrame();
@@ -239,14 +244,15 @@ class HeartbeatsTest {
     void groupsPerConnectionAreLimited() throws Exception {
         try (TestRemotingServer.Client client = server.connect()) {
             String[] groups = IntStream.range(0, io.argosy.broker.protocol.remoting.RemotingClientSessions.GROUPS_MAX)
-                    .mapToObj(i -> consumer("g" + i, "t", "a = 1"))
+                    .mapToObj(i -> consumerJson("g" + i, "t", "a = 1"))
                     .toArray(String[]::new);
             assertThat(heartbeat(client, groups).code()).isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(heartbeat(client, consumer("g0", "t", "a = 2")).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(heartbeat(client, consumerJson("g0", "t", "a = 2")).code())
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
 
-            RemotingFrame rejected = heartbeat(client, consumer("more", "t", "a = 1"));
+            RemotingFrame rejected = heartbeat(client, consumerJson("more", "t", "a = 1"));
 
-            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(rejected.remark()).contains("256 groups");
         }
     }
@@ -255,11 +261,12 @@ class HeartbeatsTest {
     void totalSubscriptionsPerConnectionAreLimited() throws Exception {
         String half = "x".repeat(RemotingRequest.TEXT_BYTES_MAX / 2);
         try (TestRemotingServer.Client client = server.connect()) {
-            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(heartbeat(client, consumerJson("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(heartbeat(client, consumerJson("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
-            assertThat(heartbeat(client, consumer("g2", "t", half)).code()).isEqualTo(RemotingResponseCode.ILLEGAL);
-            assertThat(heartbeat(client, consumer("g1", "t", half + half)).remark())
+            assertThat(heartbeat(client, consumerJson("g2", "t", half)).code())
+                    .isEqualTo(RemotingResponseCode.INVALID_REQUEST);
+            assertThat(heartbeat(client, consumerJson("g1", "t", half + half)).remark())
                     .contains("524288 are allowed");
         }
     }
@@ -267,9 +274,9 @@ class HeartbeatsTest {
     @Test
     void filterIsDroppedWithTheLastMemberOfItsGroup() throws Exception {
         try (TestRemotingServer.Client first = server.connect()) {
-            heartbeat(first, consumer("own", "t", "a = 1"));
+            heartbeat(first, consumerJson("own", "t", "a = 1"));
             try (TestRemotingServer.Client second = server.connect()) {
-                heartbeat(second, consumer("own", "t", "a = 2"));
+                heartbeat(second, consumerJson("own", "t", "a = 2"));
                 assertThat(sqlFilter("own")).contains("a = 2");
             }
             await().until(() -> sqlFilter("own").equals(Optional.of("a = 1")));
@@ -290,9 +297,10 @@ class HeartbeatsTest {
     @ValueSource(strings = {"own", "foreign"})
     void subscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
         ByteBudget memory = server.limits.sessionBudget();
-        memory.forceReserve(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
-        String large = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer(group, "t", "x".repeat(250_000)) + "]}";
-        String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
+        memory.forceReserve(memory.capacityBytes() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
+        String large =
+                "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumerJson(group, "t", "x".repeat(250_000)) + "]}";
+        String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumerJson("own", "t", "a = 1") + "]}";
         List<TestRemotingServer.Client> clients = new ArrayList<>();
         try (TestRemotingServer.Client shop = server.connect()) {
             RemotingFrame response;
@@ -313,14 +321,15 @@ class HeartbeatsTest {
                 client.close();
             }
         }
-        await().until(() -> memory.usedBytes() == memory.max() * 5 / 8);
+        await().until(() -> memory.usedBytes() == memory.capacityBytes() * 5 / 8);
     }
 
     @Test
     void nameServerRejectsHeartbeats() throws Exception {
         try (TestRemotingServer nameServer = TestRemotingServer.open(0, List.of());
                 TestRemotingServer.Client client = nameServer.connect()) {
-            assertThat(heartbeat(client, consumer("g", "t", "a = 1")).remark()).contains("to brokers");
+            assertThat(heartbeat(client, consumerJson("g", "t", "a = 1")).remark())
+                    .contains("to brokers");
         }
     }
 }

@@ -13,19 +13,19 @@ class MessageRateTrackerTest {
 
     @Test
     void rateIsStableWhenQueriedTwice() {
-        assertThat(rates.sample("t", 1000, 0).perSecond()).isZero();
-        assertThat(rates.sample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
-        assertThat(rates.sample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
-        assertThat(rates.sample("t", 1660, 2 * MINUTE).perSecond()).isEqualTo(1);
+        assertThat(rates.recordSample("t", 1000, 0).perSecond()).isZero();
+        assertThat(rates.recordSample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
+        assertThat(rates.recordSample("t", 1600, MINUTE).perSecond()).isEqualTo(10);
+        assertThat(rates.recordSample("t", 1660, 2 * MINUTE).perSecond()).isEqualTo(1);
     }
 
     @Test
     void hourlyCountsAreRetainedForTwoDays() {
         for (long minute = 0; minute < 100 * 60; minute++) {
-            rates.sample("t", minute, minute * MINUTE);
+            rates.recordSample("t", minute, minute * MINUTE);
         }
 
-        MessageRateTracker.CounterHistory count = rates.sample("t", 6000, 100 * HOUR);
+        MessageRateTracker.CounterHistory count = rates.recordSample("t", 6000, 100 * HOUR);
 
         assertThat(count.valueAt(76 * HOUR)).isEqualTo(76 * 60);
         assertThat(count.valueAt(52 * HOUR)).isEqualTo(52 * 60);
@@ -34,9 +34,9 @@ class MessageRateTrackerTest {
 
     @Test
     void decreasingCountRestartsTheMeasurement() {
-        rates.sample("t", 1000, 0);
+        rates.recordSample("t", 1000, 0);
 
-        MessageRateTracker.CounterHistory count = rates.sample("t", 5, MINUTE);
+        MessageRateTracker.CounterHistory count = rates.recordSample("t", 5, MINUTE);
 
         assertThat(count.perSecond()).isZero();
         assertThat(count.valueAt(0)).isEqualTo(5);
@@ -44,14 +44,14 @@ class MessageRateTrackerTest {
 
     @Test
     void leastRecentlyQueriedRateIsEvicted() {
-        rates.sample("kept", 0, 0);
-        rates.sample("forgotten", 0, 0);
-        rates.sample("kept", 0, 0);
+        rates.recordSample("kept", 0, 0);
+        rates.recordSample("forgotten", 0, 0);
+        rates.recordSample("kept", 0, 0);
         for (int i = 1; i < MessageRateTracker.COUNTERS_MAX; i++) {
-            rates.sample("t" + i, 0, 0);
+            rates.recordSample("t" + i, 0, 0);
         }
 
-        assertThat(rates.sample("kept", 60, MINUTE).perSecond()).isEqualTo(1);
-        assertThat(rates.sample("forgotten", 60, MINUTE).perSecond()).isZero();
+        assertThat(rates.recordSample("kept", 60, MINUTE).perSecond()).isEqualTo(1);
+        assertThat(rates.recordSample("forgotten", 60, MINUTE).perSecond()).isZero();
     }
 }

@@ -19,20 +19,20 @@ import org.junit.jupiter.api.Test;
 /** The two halves of an offset ID. */
 class OffsetMessageIdsTest {
 
-    private final List<CompletableFuture<List<InetAddress>>> lookups = new ArrayList<>();
+    private final List<CompletableFuture<List<InetAddress>>> dnsLookups = new ArrayList<>();
     private long nowMillis = 1;
-    private int leader = 1;
+    private int leaderId = 1;
 
     private final StoreHostResolver storeHost = new StoreHostResolver(
             new RouteSource() {
                 @Override
-                public List<BrokerGroup> groups() {
+                public List<BrokerGroup> routedGroupNames() {
                     List<Replica> replicas = List.of(
                             new Replica(1, "10.0.200.1", 8081, "b1:1", true, 0, true, false),
                             new Replica(2, "b2", 8082, "b2:1", true, 0, true, false),
                             new Replica(3, "localhost", 8083, "b3:1", true, 0, true, false));
                     return List.of(new BrokerGroup(
-                            "g1", Optional.empty(), 1, Optional.of(leader), replicas, Optional.empty()));
+                            "g1", Optional.empty(), 1, Optional.of(leaderId), replicas, Optional.empty()));
                 }
 
                 @Override
@@ -41,74 +41,74 @@ class OffsetMessageIdsTest {
                 }
             },
             host -> {
-                lookups.add(new CompletableFuture<>());
-                return lookups.get(lookups.size() - 1);
+                dnsLookups.add(new CompletableFuture<>());
+                return dnsLookups.get(dnsLookups.size() - 1);
             },
             () -> Instant.ofEpochMilli(nowMillis));
 
     @Test
     void literalAddressOfTheLeaderNeedsNoLookup() {
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
-        assertThat(lookups).isEmpty();
+        assertThat(dnsLookups).isEmpty();
     }
 
     @Test
     void hostNameIsResolvedInTheBackgroundAndRefreshed() throws UnknownHostException {
-        leader = 2;
+        leaderId = 2;
         assertThat(storeHost.advertisedAddress()).isEmpty();
-        lookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
+        dnsLookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
-        assertThat(lookups).hasSize(1);
+        assertThat(dnsLookups).hasSize(1);
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
         storeHost.advertisedAddress();
-        lookups.get(1).complete(List.of());
+        dnsLookups.get(1).complete(List.of());
         assertThat(storeHost.advertisedAddress())
                 .as("after a failed lookup")
                 .hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
         storeHost.advertisedAddress();
-        lookups.get(2).complete(List.of(address(3)));
+        dnsLookups.get(2).complete(List.of(address(3)));
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
     }
 
     @Test
     void onlyLocalhostResolvesToALoopbackAddress() throws UnknownHostException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 1, 1});
-        leader = 2;
+        leaderId = 2;
         storeHost.advertisedAddress();
-        lookups.get(0).complete(List.of(loopback));
+        dnsLookups.get(0).complete(List.of(loopback));
         assertThat(storeHost.advertisedAddress()).isEmpty();
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
         storeHost.advertisedAddress();
-        lookups.get(1).complete(List.of(loopback, address(2)));
+        dnsLookups.get(1).complete(List.of(loopback, address(2)));
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.of(address(2), 8082));
 
-        leader = 3;
+        leaderId = 3;
         storeHost.advertisedAddress();
-        lookups.get(2).complete(List.of(loopback));
+        dnsLookups.get(2).complete(List.of(loopback));
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.of(loopback, 8083));
     }
 
     @Test
     void lateLookupDoesNotReplaceTheAddressOfTheNextLeader() throws UnknownHostException {
-        leader = 2;
+        leaderId = 2;
         storeHost.advertisedAddress();
-        leader = 1;
+        leaderId = 1;
         storeHost.advertisedAddress();
 
-        lookups.get(0).complete(List.of(address(2)));
+        dnsLookups.get(0).complete(List.of(address(2)));
 
         assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
     }
 
     @Test
     void hostNameWithOnlyAnIpv6AddressGivesALongerId() throws UnknownHostException {
-        leader = 2;
+        leaderId = 2;
         storeHost.advertisedAddress();
-        lookups.get(0).complete(List.of(InetAddress.getByName("fd00::7")));
+        dnsLookups.get(0).complete(List.of(InetAddress.getByName("fd00::7")));
 
         OffsetMessageIds.Id id =
                 new OffsetMessageIds.Id(storeHost.advertisedAddress().orElseThrow(), 5);
@@ -118,15 +118,15 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void onlyJavaClientsSince460GetAnIpv6Host() {
-        int java = ClientLanguageCodes.number("JAVA");
+    void onlyJavaClientsFromVersion460GetAnIpv6Host() {
+        int java = ClientLanguageCodes.codeOf("JAVA");
 
-        assertThat(ClientLanguageCodes.supportsIpv6Hosts(java, ClientLanguageCodes.ordinal("4.6.0")))
+        assertThat(ClientLanguageCodes.supportsIpv6Hosts(java, ClientLanguageCodes.versionOrdinal("4.6.0")))
                 .isTrue();
-        assertThat(ClientLanguageCodes.supportsIpv6Hosts(java, ClientLanguageCodes.ordinal("4.5.2")))
+        assertThat(ClientLanguageCodes.supportsIpv6Hosts(java, ClientLanguageCodes.versionOrdinal("4.5.2")))
                 .isFalse();
         assertThat(ClientLanguageCodes.supportsIpv6Hosts(
-                        ClientLanguageCodes.number("CPP"), ClientLanguageCodes.ordinal("4.9.8")))
+                        ClientLanguageCodes.codeOf("CPP"), ClientLanguageCodes.versionOrdinal("4.9.8")))
                 .isFalse();
     }
 
@@ -141,13 +141,14 @@ class OffsetMessageIdsTest {
                     new MessageQueuePosition(false, 0, 0), new MessageQueuePosition(false, 1023, (1L << 36) - 1))) {
                 assertThat(OffsetMessageIds.position(topicNumber, position))
                         .isPositive()
-                        .matches(OffsetMessageIds::isComplete);
+                        .matches(OffsetMessageIds::isResolvableWithoutTopic);
             }
         }
         for (MessageQueuePosition position : List.of(
                 new MessageQueuePosition(false, 65_535, (1L << 46) - 1),
                 new MessageQueuePosition(true, 0, (1L << 46) - 1))) {
-            assertThat(OffsetMessageIds.isComplete(position.encode())).isFalse();
+            assertThat(OffsetMessageIds.isResolvableWithoutTopic(position.encode()))
+                    .isFalse();
         }
     }
 
@@ -167,8 +168,9 @@ class OffsetMessageIdsTest {
 
         assertThat(MessageQueuePosition.decode(ids.encodePosition(7, position))).isEqualTo(position);
         assertThat(ids.encodePosition(1L << 20)).isEqualTo(1L << 20);
-        assertThat(EndTransactionHandler.ticket(1L << 20))
-                .isEqualTo(EndTransactionHandler.ticket(EndTransactionHandler.pendingPosition(1L << 20)));
+        assertThat(EndTransactionHandler.pendingMessageTicketOf(1L << 20))
+                .isEqualTo(EndTransactionHandler.pendingMessageTicketOf(
+                        EndTransactionHandler.syntheticOffsetOfPendingMessage(1L << 20)));
     }
 
     @Test

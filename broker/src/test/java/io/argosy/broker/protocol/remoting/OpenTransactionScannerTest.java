@@ -32,11 +32,11 @@ final class OpenTransactionScannerTest {
     private static final long DAY_MILLIS = 86_400_000;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
-    private long nanos;
+    private long nowNanos;
     private long clockErrorMillis;
 
     @BeforeEach
-    void raiseLevel() {
+    void raiseFeatureLevel() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
     }
 
@@ -48,14 +48,14 @@ final class OpenTransactionScannerTest {
                 () -> Namespaces.of(List.of("shop")),
                 Runnable::run,
                 () -> leader.clock.instant().plusMillis(clockErrorMillis),
-                () -> nanos,
+                () -> nowNanos,
                 TransactionCheckScheduler.FIRST_CHECK_MILLIS,
                 rowsMax);
     }
 
     private void advanceToNextCheck() {
         leader.nowMillis.addAndGet(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
-        nanos += TimeUnit.MILLISECONDS.toNanos(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
+        nowNanos += TimeUnit.MILLISECONDS.toNanos(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
     }
 
     private void sendHalfMessage(String topic, String group) {

@@ -147,8 +147,8 @@ class OperatorChangesTest {
     private void sendAsCpp(int code, Map<String, String> fields, String text) throws IOException {
         ByteString body = ByteString.copyFromUtf8(text);
         RemotingFrame frame =
-                new RemotingFrame(true, code, ClientLanguageCodes.number("CPP"), 63, 1, 0, "", fields, body);
-        client.socket.getOutputStream().write(frame.encodeHead());
+                new RemotingFrame(true, code, ClientLanguageCodes.codeOf("CPP"), 63, 1, 0, "", fields, body);
+        client.socket.getOutputStream().write(frame.encodePrefixAndHeader());
         client.socket.getOutputStream().write(body.toByteArray());
     }
 
@@ -178,7 +178,7 @@ class OperatorChangesTest {
             reset = client.readFrame();
         }
 
-        assertThat(RemotingJson.parse(reset.body().toStringUtf8()).objects("offsetTable"))
+        assertThat(RemotingJson.parse(reset.body().toStringUtf8()).getObjectList("offsetTable"))
                 .extracting(RemotingJson::toStringMap)
                 .containsExactly(Map.of("brokerName", "g1", "topic", "t", "queueId", "1", "offset", "7"));
     }
@@ -191,7 +191,7 @@ class OperatorChangesTest {
 
         RemotingFrame response = client.call(11, pull, "");
 
-        assertThat(response.code()).isEqualTo(RemotingResponseCode.FILTERED);
+        assertThat(response.code()).isEqualTo(RemotingResponseCode.NO_MATCHING_MESSAGE);
         assertThat(response.fields()).containsEntry("nextBeginOffset", "0");
     }
 
@@ -218,7 +218,7 @@ class OperatorChangesTest {
             RemotingFrame response =
                     client.call(17, Map.of("topic", "t", "readQueueNums", "8", "writeQueueNums", write), "");
 
-            assertThat(response.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(response.remark()).contains("the same number to -r and -w");
         }
     }
@@ -265,7 +265,7 @@ class OperatorChangesTest {
         for (String attribute : advice.keySet()) {
             RemotingFrame response = updateTopic("+queue.type=SimpleCQ," + attribute);
 
-            assertThat(response.code()).as(attribute).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(response.code()).as(attribute).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(response.remark()).contains(attribute, advice.get(attribute));
         }
         assertThat(createdTypes).isEmpty();
@@ -292,7 +292,7 @@ class OperatorChangesTest {
         for (String name : List.of("+priority.factor", "+lite.bind.topic", "lite.bind.topic", "+other")) {
             RemotingFrame response = updateGroup("\"attributes\":{\"" + name + "\":\"50\"}");
 
-            assertThat(response.code()).as(name).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(response.code()).as(name).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(response.remark()).contains(name + "=50");
         }
         assertThat(configureRequests).isEmpty();

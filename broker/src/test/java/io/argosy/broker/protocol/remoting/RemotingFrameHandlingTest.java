@@ -47,14 +47,14 @@ class RemotingFrameHandlingTest {
         server.close();
     }
 
-    private static ByteString bytes(RemotingFrame frame) {
-        return ByteString.copyFrom(frame.encodeHead()).concat(frame.body());
+    private static ByteString encodeFrame(RemotingFrame frame) {
+        return ByteString.copyFrom(frame.encodePrefixAndHeader()).concat(frame.body());
     }
 
     /** Is answered with an error unless all of its body has come. */
     private static ByteString heartbeat(boolean binary, int opaque, int spaces) {
         ByteString body = ByteString.copyFromUtf8("{\"clientID\":" + " ".repeat(spaces) + "\"a\"}");
-        return bytes(new RemotingFrame(binary, HEARTBEAT, 0, 409, opaque, 0, "", Map.of("name", "value"), body));
+        return encodeFrame(new RemotingFrame(binary, HEARTBEAT, 0, 409, opaque, 0, "", Map.of("name", "value"), body));
     }
 
     /** The answer to the frame before it shows that the server has read the first piece. */
@@ -86,7 +86,7 @@ class RemotingFrameHandlingTest {
         RemotingFrame request =
                 new RemotingFrame(true, GET_ROUTE_CODE, 99, version, 1, 0, "", Map.of("topic", "t"), ByteString.EMPTY);
         try (TestRemotingServer.Client client = server.connect()) {
-            client.socket.getOutputStream().write(bytes(request).toByteArray());
+            client.socket.getOutputStream().write(encodeFrame(request).toByteArray());
 
             assertThat(client.readFrame().body().toStringUtf8())
                     .contains(version > 400 ? "\"brokerAddrs\":{\"0\":" : "\"brokerAddrs\":{0:");
@@ -125,13 +125,15 @@ class RemotingFrameHandlingTest {
         try (TestRemotingServer.Client client = server.connect()) {
             client.socket
                     .getOutputStream()
-                    .write(bytes(oversized).concat(heartbeat(binary, 2, 0)).toByteArray());
+                    .write(encodeFrame(oversized)
+                            .concat(heartbeat(binary, 2, 0))
+                            .toByteArray());
 
             RemotingFrame rejection = client.readFrame();
 
             assertThat(rejection)
                     .returns(7, RemotingFrame::opaque)
-                    .returns(RemotingResponseCode.ILLEGAL, RemotingFrame::code);
+                    .returns(RemotingResponseCode.INVALID_REQUEST, RemotingFrame::code);
             assertThat(rejection.remark()).contains("at most 65536");
             assertThat(client.readFrame())
                     .returns(2, RemotingFrame::opaque)
@@ -142,15 +144,15 @@ class RemotingFrameHandlingTest {
     @Test
     void largeFrameWaitsForMemoryWhileSmallOnesContinue() throws Exception {
         ByteBudget memory = server.limits.requestBudget();
-        ByteString large = heartbeat(true, 2, ByteBudget.SMALL_BYTES_MAX);
-        memory.forceReserve(memory.max());
+        ByteString large = heartbeat(true, 2, ByteBudget.SMALL_RESERVATION_BYTES_MAX);
+        memory.forceReserve(memory.capacityBytes());
         try (TestRemotingServer.Client client = server.connect()) {
             OutputStream out = client.socket.getOutputStream();
             out.write(heartbeat(true, 1, 0).concat(large.substring(0, 100)).toByteArray());
             assertThat(client.readFrame().code()).isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(memory.usedBytes()).isEqualTo(memory.max());
+            assertThat(memory.usedBytes()).isEqualTo(memory.capacityBytes());
 
-            memory.release(memory.max());
+            memory.release(memory.capacityBytes());
             out.write(large.substring(100).toByteArray());
 
             assertThat(client.readFrame().opaque()).isEqualTo(2);
@@ -178,10 +180,10 @@ class RemotingFrameHandlingTest {
                         reads.incrementAndGet();
                     }
                 },
-                server.protocol.handler(connection, Optional.empty()));
+                server.dispatcher.handler(connection, Optional.empty()));
         channel.freezeTime();
         ByteBudget memory = server.limits.requestBudget();
-        memory.forceReserve(memory.max());
+        memory.forceReserve(memory.capacityBytes());
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, waitsForMemory);
         channel.runPendingTasks();
         reads.set(0);
@@ -191,7 +193,7 @@ class RemotingFrameHandlingTest {
 
         assertThat(reads).hasValue(0);
 
-        memory.release(memory.max());
+        memory.release(memory.capacityBytes());
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
         channel.runPendingTasks();
 
@@ -225,10 +227,10 @@ class RemotingFrameHandlingTest {
     void goConsumersGetNoErrorWhenTheySendAMessageBack() throws Exception {
         Map<String, String> fields = Map.of("group", "g", "originTopic", "t", "offset", "0");
         RemotingFrame go = new RemotingFrame(
-                true, SEND_BACK.number(), ClientLanguageCodes.number("GO"), 317, 1, 0, "", fields, ByteString.EMPTY);
-        server.closed = Optional.of("an upgrade is in progress");
+                true, SEND_BACK.number(), ClientLanguageCodes.codeOf("GO"), 317, 1, 0, "", fields, ByteString.EMPTY);
+        server.closedReason = Optional.of("an upgrade is in progress");
         try (TestRemotingServer.Client client = server.connect()) {
-            client.socket.getOutputStream().write(bytes(go).toByteArray());
+            client.socket.getOutputStream().write(encodeFrame(go).toByteArray());
             int ofJava = client.send(SEND_BACK.number(), fields, "");
 
             assertThat(client.readFrame())

@@ -23,7 +23,7 @@ class RemotingMessageCodecTest {
 
     private static RemotingMessageCodec.SentMessage sentMessage(int systemFlag, ByteString body, String... properties) {
         Map<String, String> map = new LinkedHashMap<>();
-        map.put(RemotingProperties.ID, "ID1");
+        map.put(RemotingProperties.UNIQUE_MESSAGE_ID, "ID1");
         for (int i = 0; i < properties.length; i += 2) {
             map.put(properties[i], properties[i + 1]);
         }
@@ -31,15 +31,15 @@ class RemotingMessageCodecTest {
                 "t", 3, systemFlag, NOW - 5, "10.1.2.3:4711", 42, 2, map, body, "made");
     }
 
-    private static Message store(String... properties) throws IOException {
-        Message message =
-                RemotingMessageCodec.store(sentMessage(0, ByteString.copyFromUtf8("hello"), properties), false, NOW);
+    private static Message toStoredMessage(String... properties) throws IOException {
+        Message message = RemotingMessageCodec.toStoredMessage(
+                sentMessage(0, ByteString.copyFromUtf8("hello"), properties), false, NOW);
         return Message.parseFrom(message.toByteString());
     }
 
     @Test
     void remotingPropertiesMapToGrpcFields() throws IOException {
-        Message message = store("TAGS", "a", "KEYS", "k1 k2", "WAIT", "true", "colour", "red");
+        Message message = toStoredMessage("TAGS", "a", "KEYS", "k1 k2", "WAIT", "true", "colour", "red");
 
         assertThat(message.getSystemProperties().getMessageId()).isEqualTo("ID1");
         assertThat(message.getSystemProperties().getTag()).isEqualTo("a");
@@ -50,7 +50,7 @@ class RemotingMessageCodecTest {
 
     @Test
     void valuesWithoutAProtobufFieldAreReturnedToRemotingClients() throws IOException {
-        Message message = store("PGROUP", "p", "odd", "a\tb");
+        Message message = toStoredMessage("PGROUP", "p", "odd", "a\tb");
 
         Map<String, String> read =
                 RemotingMessageCodec.properties(message, RemotingMessageProperties.of(message), "argosy");
@@ -73,10 +73,10 @@ class RemotingMessageCodecTest {
             RemotingMessageCodec.SentMessage due =
                     sentMessage(RemotingMessageCodec.HALF_MESSAGE_FLAG, body, timer, "0");
 
-            assertThatThrownBy(() -> RemotingMessageCodec.store(delayed, false, NOW))
+            assertThatThrownBy(() -> RemotingMessageCodec.toStoredMessage(delayed, false, NOW))
                     .as(timer)
                     .hasMessageContaining("a transactional message cannot have a timer");
-            assertThat(RemotingMessageCodec.store(due, false, NOW)
+            assertThat(RemotingMessageCodec.toStoredMessage(due, false, NOW)
                             .getSystemProperties()
                             .getMessageType())
                     .isEqualTo(MessageType.TRANSACTION);
@@ -89,7 +89,7 @@ class RemotingMessageCodecTest {
 
         var offsetId = new OffsetMessageIds.Id(host, 99);
         ByteBuffer in = RemotingMessageCodec.encode(
-                        store(), "t", Map.of(), 0, RemotingMessageProperties.of(store()), offsetId)
+                        toStoredMessage(), "t", Map.of(), 0, RemotingMessageProperties.of(toStoredMessage()), offsetId)
                 .asReadOnlyByteBuffer();
 
         assertThat(in.getInt(0)).as("total size").isEqualTo(in.capacity());
@@ -101,7 +101,7 @@ class RemotingMessageCodecTest {
 
     @Test
     void encodedMessageHasTheExpectedByteLayout() throws IOException {
-        Message message = store("TAGS", "a");
+        Message message = toStoredMessage("TAGS", "a");
 
         var offsetId = new OffsetMessageIds.Id(HostAddress.NONE, 99);
         ByteBuffer in = RemotingMessageCodec.encode(
@@ -122,13 +122,13 @@ class RemotingMessageCodecTest {
         in.position(in.position() + 16);
         assertThat(in.getInt()).isEqualTo(2);
         assertThat(in.getLong()).isZero();
-        assertThat(text(in, in.getInt())).isEqualTo("hello");
-        assertThat(text(in, in.get())).isEqualTo("t");
-        assertThat(text(in, in.getShort())).isEqualTo("TAGS\u0001a\u0002");
+        assertThat(readString(in, in.getInt())).isEqualTo("hello");
+        assertThat(readString(in, in.get())).isEqualTo("t");
+        assertThat(readString(in, in.getShort())).isEqualTo("TAGS\u0001a\u0002");
         assertThat(in.hasRemaining()).isFalse();
     }
 
-    private static String text(ByteBuffer in, int length) {
+    private static String readString(ByteBuffer in, int length) {
         byte[] bytes = new byte[length];
         in.get(bytes);
         return new String(bytes, java.nio.charset.StandardCharsets.UTF_8);
@@ -136,11 +136,12 @@ class RemotingMessageCodecTest {
 
     @Test
     void delayPropertiesAreConvertedToADeliveryTimeAndRemoved() throws IOException {
-        assertThat(deliverySeconds(store("DELAY", "3"))).isEqualTo(NOW / 1000 + 10);
-        assertThat(deliverySeconds(store("DELAY", "99"))).isEqualTo(NOW / 1000 + 7200);
-        assertThat(deliverySeconds(store("TIMER_DELAY_SEC", "7"))).isEqualTo(NOW / 1000 + 7);
-        assertThat(deliverySeconds(store("TIMER_DELIVER_MS", "1700000009000"))).isEqualTo(1_700_000_009);
-        assertThat(RemotingMessageProperties.of(store("DELAY", "3")).getPropertiesList())
+        assertThat(deliverySeconds(toStoredMessage("DELAY", "3"))).isEqualTo(NOW / 1000 + 10);
+        assertThat(deliverySeconds(toStoredMessage("DELAY", "99"))).isEqualTo(NOW / 1000 + 7200);
+        assertThat(deliverySeconds(toStoredMessage("TIMER_DELAY_SEC", "7"))).isEqualTo(NOW / 1000 + 7);
+        assertThat(deliverySeconds(toStoredMessage("TIMER_DELIVER_MS", "1700000009000")))
+                .isEqualTo(1_700_000_009);
+        assertThat(RemotingMessageProperties.of(toStoredMessage("DELAY", "3")).getPropertiesList())
                 .isEmpty();
     }
 
@@ -150,8 +151,9 @@ class RemotingMessageCodecTest {
         RemotingMessageCodec.SentMessage with =
                 sentMessage(0, ByteString.copyFromUtf8("x"), "__SHARDINGKEY", "order-7");
 
-        assertThatThrownBy(() -> RemotingMessageCodec.store(without, true, NOW)).hasMessageContaining("__SHARDINGKEY");
-        assertThat(RemotingMessageCodec.store(with, true, NOW)
+        assertThatThrownBy(() -> RemotingMessageCodec.toStoredMessage(without, true, NOW))
+                .hasMessageContaining("__SHARDINGKEY");
+        assertThat(RemotingMessageCodec.toStoredMessage(with, true, NOW)
                         .getSystemProperties()
                         .getMessageGroup())
                 .isEqualTo("order-7");
@@ -160,13 +162,13 @@ class RemotingMessageCodecTest {
     @Test
     void propertiesOfUnsupportedFeaturesAreRejectedExceptInTheRetryOfAStoredMessage() {
         for (String name : List.of("_SYS_MSG_PRIORITY_", "__LITE_TOPIC")) {
-            assertThatThrownBy(() -> store(name, "1", "DELAY", "2"))
+            assertThatThrownBy(() -> toStoredMessage(name, "1", "DELAY", "2"))
                     .hasMessageContaining(name)
-                    .hasFieldOrPropertyWithValue("code", RemotingResponseCode.ILLEGAL);
+                    .hasFieldOrPropertyWithValue("code", RemotingResponseCode.INVALID_REQUEST);
 
             var retry = new RemotingMessageCodec.SentMessage(
                     "%RETRY%g", 0, 0, NOW, "", 0, 1, Map.of(name, "1"), ByteString.copyFromUtf8("hello"), "id");
-            assertThat(RemotingMessageCodec.store(retry, false, NOW).getUserPropertiesMap())
+            assertThat(RemotingMessageCodec.toStoredMessage(retry, false, NOW).getUserPropertiesMap())
                     .containsKey(name);
         }
     }

@@ -62,7 +62,7 @@ class RemotingResponsesTest {
             implements MessageLookupSource {
 
         private volatile Message message = Message.getDefaultInstance();
-        private volatile boolean waits;
+        private volatile boolean withholdsResponses;
 
         void setMessage(int bytes) throws IOException {
             ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -77,7 +77,7 @@ class RemotingResponsesTest {
 
         @Override
         public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> response) {
-            if (waits) {
+            if (withholdsResponses) {
                 return;
             }
             response.onNext(
@@ -106,7 +106,7 @@ class RemotingResponsesTest {
 
     @Test
     void waitingRequestsOfAConnectionTakeLittleMemory() throws Exception {
-        broker.waits = true;
+        broker.withholdsResponses = true;
         Map<String, String> large = new HashMap<>(REQUEST_FIELDS);
         large.put("unused", "x".repeat(60_000));
         try (TestRemotingServer.Client client = server.connect();
@@ -117,7 +117,7 @@ class RemotingResponsesTest {
 
             assertThat(client.call(PULL_MESSAGE, large, "").code()).isEqualTo(RemotingResponseCode.BUSY);
 
-            broker.waits = false;
+            broker.withholdsResponses = false;
             assertThat(other.call(PULL_MESSAGE, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
@@ -177,13 +177,13 @@ class RemotingResponsesTest {
 
     @Test
     void handlerThatIsNotReadyReportsWhatItWaitsFor() throws Exception {
-        server.closed = Optional.of("an upgrade is in progress");
+        server.closedReason = Optional.of("an upgrade is in progress");
         try (TestRemotingServer.Client client = server.connect()) {
             RemotingFrame rejected = client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "");
 
             assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ERROR);
             assertThat(rejected.remark()).contains("an upgrade is in progress");
-            server.closed = Optional.empty();
+            server.closedReason = Optional.empty();
             assertThat(client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "").code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
         }
@@ -210,7 +210,7 @@ class RemotingResponsesTest {
             client.readFrame();
             awaitUsedBytes(bytes -> bytes == 0);
 
-            server.limits.responses().forceReserve(32 * MIB);
+            server.limits.responseBudget().forceReserve(32 * MIB);
             assertThat(client.call(PULL_MESSAGE, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.BUSY);
         }
     }
@@ -227,7 +227,7 @@ class RemotingResponsesTest {
     }
 
     private void awaitUsedBytes(LongPredicate wanted) {
-        while (!wanted.test(server.limits.responses().usedBytes())) {
+        while (!wanted.test(server.limits.responseBudget().usedBytes())) {
             Thread.onSpinWait();
         }
     }

@@ -65,7 +65,7 @@ class ReplyRoutingTest {
     private static RouteSource replicaOf(String own, String... others) {
         return new RouteSource() {
             @Override
-            public List<BrokerGroup> groups() {
+            public List<BrokerGroup> routedGroupNames() {
                 return Stream.concat(localGroups().stream(), otherGroups().stream())
                         .toList();
             }
@@ -96,7 +96,7 @@ class ReplyRoutingTest {
         Message stored = RequestReplyForwarder.withBrokerGroup(Message.getDefaultInstance(), sent, receiver);
         Map<String, String> properties = new HashMap<>(sent);
         properties.putAll(RemotingMessageCodec.properties(
-                stored, RemotingMessageProperties.of(stored), RemotingRouteHandler.CLUSTER));
+                stored, RemotingMessageProperties.of(stored), RemotingRouteHandler.CLUSTER_NAME));
         return properties;
     }
 

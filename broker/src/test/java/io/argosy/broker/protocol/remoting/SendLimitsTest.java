@@ -3,7 +3,7 @@ package io.argosy.broker.protocol.remoting;
 import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.batchOf;
 import static io.argosy.server.remoting.RemotingSocket.compressedZeros;
-import static io.argosy.server.remoting.RemotingSocket.sendFields;
+import static io.argosy.server.remoting.RemotingSocket.sendRequestFields;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The work that a send of a remoting client can cause, and the codes with which it is rejected. */
 class SendLimitsTest {
 
-    private static final Map<String, String> COMPRESSED_FIELDS = sendFields("t", "sysFlag", "1");
-    private static final Map<String, String> BATCH_FIELDS = sendFields("t", "batch", "true");
+    private static final Map<String, String> COMPRESSED_FIELDS = sendRequestFields("t", "sysFlag", "1");
+    private static final Map<String, String> BATCH_FIELDS = sendRequestFields("t", "batch", "true");
 
     private final Leader leader = new Leader();
     private TestRemotingServer server;
@@ -107,7 +107,7 @@ class SendLimitsTest {
             Received rejection = client.call(
                     SEND_CODE, COMPRESSED_FIELDS, compressedZeros(ClientListenerFactory.BODY_BYTES_MAX + 1));
 
-            assertThat(rejection.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(rejection.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(rejection.remark()).contains("4194304");
         }
     }
@@ -118,9 +118,9 @@ class SendLimitsTest {
     void corruptBodyIsRejectedAsIllegal(String systemFlag) throws Exception {
         try (RemotingSocket client = connect("shop")) {
             Received rejection = client.call(
-                    SEND_CODE, sendFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
+                    SEND_CODE, sendRequestFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
 
-            assertThat(rejection.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(rejection.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(rejection.remark()).contains("cannot be decompressed");
         }
     }
@@ -173,12 +173,12 @@ class SendLimitsTest {
         try (RemotingSocket client = connect("shop")) {
             Received tooMany = client.call(SEND_CODE, BATCH_FIELDS, batchOf(200_000));
             Received tooLarge =
-                    client.call(SEND_CODE, sendFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
+                    client.call(SEND_CODE, sendRequestFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
             Received truncated = client.call(SEND_CODE, BATCH_FIELDS, batchOf(2).substring(0, 40));
 
             assertThat(List.of(tooMany, tooLarge, truncated))
                     .extracting(Received::code)
-                    .containsOnly(RemotingResponseCode.ILLEGAL);
+                    .containsOnly(RemotingResponseCode.INVALID_REQUEST);
             assertThat(tooMany.remark()).contains("more than 65535 messages");
             assertThat(tooLarge.remark()).contains("5242880 bytes");
             assertThat(leader.messages).isEmpty();
@@ -202,7 +202,8 @@ class SendLimitsTest {
             throws Exception {
         leader.status = Statuses.of(code, reason);
         try (RemotingSocket client = connect("shop")) {
-            assertThat(client.call(SEND_CODE, sendFields("t"), "body").code()).isEqualTo(expected);
+            assertThat(client.call(SEND_CODE, sendRequestFields("t"), "body").code())
+                    .isEqualTo(expected);
         }
     }
 
@@ -213,7 +214,7 @@ class SendLimitsTest {
             nameServer
                     .limits
                     .requestBudget()
-                    .forceReserve(nameServer.limits.requestBudget().max());
+                    .forceReserve(nameServer.limits.requestBudget().capacityBytes());
 
             assertThat(List.of(
                             client.call(SEND_CODE, COMPRESSED_FIELDS, "not compressed"),
@@ -235,10 +236,10 @@ class SendLimitsTest {
                         trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.port()),
                         "shop",
                         "secret")) {
-            tls.call(SEND_CODE, sendFields("t"), "body");
+            tls.call(SEND_CODE, sendRequestFields("t"), "body");
             assertThat(leader.encrypted).isTrue();
 
-            plaintext.call(SEND_CODE, sendFields("t"), "body");
+            plaintext.call(SEND_CODE, sendRequestFields("t"), "body");
             assertThat(leader.encrypted).isFalse();
         }
     }

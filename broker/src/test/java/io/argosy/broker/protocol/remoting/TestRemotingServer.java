@@ -90,12 +90,12 @@ final class TestRemotingServer implements AutoCloseable {
             }
 
             @Override
-            public Optional<BrokerError> chargeReply(String user, int bytes) {
+            public Optional<BrokerError> chargeReplyToQuota(String user, int bytes) {
                 return Optional.empty();
             }
 
             @Override
-            public List<byte[]> replyKeys() {
+            public List<byte[]> replySigningKeys() {
                 return List.of(key);
             }
 
@@ -113,9 +113,9 @@ final class TestRemotingServer implements AutoCloseable {
     final List<RemotingAuditLog.Event> auditEvents = new CopyOnWriteArrayList<>();
 
     /** Each user signs with its name alone. */
-    private final RemotingAccessControl keys = new RemotingAccessControl() {
+    private final RemotingAccessControl accessControl = new RemotingAccessControl() {
         @Override
-        public RemotingAuditLog audit() {
+        public RemotingAuditLog auditLog() {
             return auditEvents::add;
         }
 
@@ -140,10 +140,10 @@ final class TestRemotingServer implements AutoCloseable {
         }
     };
 
-    final RemotingDispatcher protocol;
+    final RemotingDispatcher dispatcher;
     final RemotingClientRegistry clients;
     final ClientLimits limits = ClientLimits.of(32 << 20, 32 << 20, 100);
-    volatile Optional<String> closed = Optional.empty();
+    volatile Optional<String> closedReason = Optional.empty();
     volatile List<RouteSource.BrokerGroup> otherGroups = List.of();
     /** How far the server's clock is ahead of {@link #time}. */
     volatile Duration clockOffset = Duration.ZERO;
@@ -157,7 +157,7 @@ final class TestRemotingServer implements AutoCloseable {
             throws Exception {
         RouteSource routes = new RouteSource() {
             @Override
-            public List<BrokerGroup> groups() {
+            public List<BrokerGroup> routedGroupNames() {
                 return Stream.concat(Stream.of(GROUP), otherGroups.stream()).toList();
             }
 
@@ -170,7 +170,7 @@ final class TestRemotingServer implements AutoCloseable {
                 services,
                 routes,
                 () -> Namespaces.NONE,
-                keys,
+                accessControl,
                 () -> time.instant().plus(clockOffset));
         RemotingHandlerWiring handlers = new RemotingHandlerWiring(
                 common,
@@ -183,19 +183,19 @@ final class TestRemotingServer implements AutoCloseable {
                         finder,
                         group -> group.equals("brief") ? 3 : 17,
                         () -> ServerServiceDefinition.builder("none").build(),
-                        () -> closed,
+                        () -> closedReason,
                         admitAll(),
                         host -> CompletableFuture.completedFuture(List.of()),
                         (topic, queueCount, task) -> task.run()),
                 request -> new ForwardingBrokerApi(request, () -> 0),
                 () -> 0);
         clients = handlers.clients;
-        protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.dispatcher();
+        dispatcher = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.dispatcher();
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
                         limits,
-                        Optional.of(protocol))
+                        Optional.of(dispatcher))
                 .build()
                 .start();
     }
@@ -237,7 +237,7 @@ final class TestRemotingServer implements AutoCloseable {
             int opaque = requestIds.incrementAndGet();
             ByteString body = ByteString.copyFromUtf8(text);
             socket.getOutputStream()
-                    .write(new RemotingFrame(true, code, 0, 409, opaque, 0, "", fields, body).encodeHead());
+                    .write(new RemotingFrame(true, code, 0, 409, opaque, 0, "", fields, body).encodePrefixAndHeader());
             socket.getOutputStream().write(body.toByteArray());
             return opaque;
         }

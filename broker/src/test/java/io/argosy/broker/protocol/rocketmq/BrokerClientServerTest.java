@@ -100,7 +100,7 @@ final class BrokerClientServerTest {
 
         for (int replica = 1; replica <= 3; replica++) {
             SendMessageResponse response =
-                    clientOf(replica).blocking().sendMessage(SingleReplicaClient.send("m" + replica));
+                    clientOf(replica).blockingStub().sendMessage(SingleReplicaClient.send("m" + replica));
             assertOk(response.getStatus());
             assertThat(response.getEntries(0).getMessageId()).isEqualTo("m" + replica);
         }
@@ -117,7 +117,7 @@ final class BrokerClientServerTest {
             var stub = caller.endsWith("GO") ? client.stubForLanguage("GO") : client.stubAs(caller.substring(0, 2));
             assertThat(sendStatus(stub, "m")).isEqualTo(Code.OK);
 
-            assertThat(group.replica(2).lastSend.map(call -> call.clientId() + "/" + call.language()))
+            assertThat(group.replica(2).lastSendContext.map(call -> call.clientId() + "/" + call.language()))
                     .contains(caller);
         }
     }
@@ -128,7 +128,7 @@ final class BrokerClientServerTest {
         SingleReplicaClient client = clientOf(3);
         byte[] large = new byte[1 << 20];
         for (int i = 0; i < 20; i++) {
-            assertOk(client.blocking()
+            assertOk(client.blockingStub()
                     .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(large)))
                     .getStatus());
         }
@@ -142,7 +142,8 @@ final class BrokerClientServerTest {
 
     @Test
     void callIsHeldUntilThereIsALeader() {
-        ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
+        ListenableFuture<SendMessageResponse> sent =
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
         awaitQueuedCall(1);
         assertThat(sent).isNotDone();
 
@@ -157,10 +158,10 @@ final class BrokerClientServerTest {
         List<String> ids = IntStream.range(0, 200).mapToObj(i -> "m" + i).toList();
         SingleReplicaClient client = clientOf(1);
         // Calls that wait for their connection leave in any order.
-        var unused = client.blocking().queryRoute(route("known"));
+        var unused = client.blockingStub().queryRoute(routeRequest("known"));
         List<ListenableFuture<SendMessageResponse>> sent = new ArrayList<>();
         for (String id : ids) {
-            sent.add(client.future().sendMessage(SingleReplicaClient.send(id)));
+            sent.add(client.futureStub().sendMessage(SingleReplicaClient.send(id)));
         }
 
         group.elect(2);
@@ -174,22 +175,22 @@ final class BrokerClientServerTest {
         restartWith(SHORT_LEADER_WAIT);
         SingleReplicaClient client = clientOf(1);
 
-        assertThat(sendStatus(client.blocking(), "m1")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(client.blockingStub(), "m1")).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(sendStatus(client.stubForLanguage("PYTHON"), "m2"))
                 .as("it repeats no send after TOO_MANY_REQUESTS")
                 .isEqualTo(Code.HA_NOT_AVAILABLE);
-        assertThat(client.blocking()
+        assertThat(client.blockingStub()
                         .ackMessage(AckMessageRequest.getDefaultInstance())
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.HA_NOT_AVAILABLE);
-        ChangeInvisibleDurationResponse changed = client.blocking()
+        ChangeInvisibleDurationResponse changed = client.blockingStub()
                 .changeInvisibleDuration(ChangeInvisibleDurationRequest.newBuilder()
                         .setReceiptHandle("kept")
                         .build());
         assertThat(changed.getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(changed.getReceiptHandle()).isEqualTo("kept");
-        Iterator<ReceiveMessageResponse> received = client.blocking()
+        Iterator<ReceiveMessageResponse> received = client.blockingStub()
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setLongPollingTimeout(Duration.newBuilder().setNanos(400_000_000))
                         .build());
@@ -202,9 +203,11 @@ final class BrokerClientServerTest {
     void leaderWaitEndsBeforeTheClientDeadline() throws Exception {
         // The client's deadline is a minute away, and the margin leaves nearly all of that time for the response.
         restartWith(FakeBrokerGroup.limits(
-                java.time.Duration.ofHours(1), java.time.Duration.ofMillis(59_700), SHORT_LEADER_WAIT.heldBytesMax()));
+                java.time.Duration.ofHours(1),
+                java.time.Duration.ofMillis(59_700),
+                SHORT_LEADER_WAIT.waitingCallBytesMax()));
 
-        SendMessageResponse response = clientOf(1).blocking().sendMessage(SingleReplicaClient.send("m1"));
+        SendMessageResponse response = clientOf(1).blockingStub().sendMessage(SingleReplicaClient.send("m1"));
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
@@ -215,10 +218,11 @@ final class BrokerClientServerTest {
                 FakeBrokerGroup.LONG_LEADER_WAIT.leaderWaitMax(), java.time.Duration.ofMillis(500), 1 << 20));
         SingleReplicaClient client = clientOf(1);
         ByteString body = ByteString.copyFrom(new byte[600 << 10]);
-        ListenableFuture<SendMessageResponse> first = client.future().sendMessage(SingleReplicaClient.send("m1", body));
+        ListenableFuture<SendMessageResponse> first =
+                client.futureStub().sendMessage(SingleReplicaClient.send("m1", body));
         awaitQueuedCall(1);
 
-        SendMessageResponse second = client.blocking().sendMessage(SingleReplicaClient.send("m2", body));
+        SendMessageResponse second = client.blockingStub().sendMessage(SingleReplicaClient.send("m2", body));
 
         assertThat(second.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         group.elect(1);
@@ -229,8 +233,9 @@ final class BrokerClientServerTest {
     @Test
     void sendExecutedByAFailedLeaderIsRetriedAndStoredOnce() throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.STALL_AFTER);
-        ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL_AFTER);
+        ListenableFuture<SendMessageResponse> sent =
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(2).closePeerPort();
@@ -245,10 +250,11 @@ final class BrokerClientServerTest {
     @Test
     void callsSwitchFromAFrozenLeaderToTheNewOne() throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
         ListenableFuture<SendMessageResponse> relayed =
-                clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
-        ListenableFuture<SendMessageResponse> local = clientOf(2).future().sendMessage(SingleReplicaClient.send("m2"));
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
+        ListenableFuture<SendMessageResponse> local =
+                clientOf(2).futureStub().sendMessage(SingleReplicaClient.send("m2"));
         await().until(() -> group.store.stalledCalls.size() == 2);
 
         group.elect(3);
@@ -257,7 +263,7 @@ final class BrokerClientServerTest {
         assertOk(relayed.get().getStatus());
         assertOk(local.get().getStatus());
         // The old leader may notice the closed relay stream after the new one has responded.
-        await().untilAsserted(() -> assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled));
+        await().untilAsserted(() -> assertThat(group.store.stalledCalls).allMatch(ResponseSink::isCancelled));
         assertThat(group.store.messageIds()).containsExactlyInAnyOrder("m1", "m2");
     }
 
@@ -265,21 +271,21 @@ final class BrokerClientServerTest {
     void leaderWithoutQuorumDisconnectsItsClients() throws Exception {
         group.elect(1);
         SingleReplicaClient client = clientOf(1);
-        client.blocking().sendMessage(SingleReplicaClient.send("m0"));
-        group.replica(1).mood(FakeReplica.Behavior.STALL);
-        ListenableFuture<SendMessageResponse> taken = client.future().sendMessage(SingleReplicaClient.send("m1"));
+        client.blockingStub().sendMessage(SingleReplicaClient.send("m0"));
+        group.replica(1).setBehavior(FakeReplica.Behavior.STALL);
+        ListenableFuture<SendMessageResponse> taken = client.futureStub().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(1).timers.freeze();
         group.partitionLeader(1);
-        ListenableFuture<SendMessageResponse> held = client.future().sendMessage(SingleReplicaClient.send("m2"));
+        ListenableFuture<SendMessageResponse> held = client.futureStub().sendMessage(SingleReplicaClient.send("m2"));
         awaitQueuedCall(1);
         group.replica(1).timers.advance(LeaderlessPortCloser.ISOLATED_LEADER_MAX);
 
         // Only a call that was held to the end would be told to wait before it is repeated.
         assertThat(held.get().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(taken.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
-        assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled);
+        assertThat(group.store.stalledCalls).allMatch(ResponseSink::isCancelled);
         assertThat(group.replica(1).clientServer.isOpen()).isFalse();
     }
 
@@ -287,42 +293,43 @@ final class BrokerClientServerTest {
     @Execution(ExecutionMode.CONCURRENT)
     void pendingReceivesCompleteWhenAConsumerStopsQueryingItsAssignment() throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
         List<CompletableFuture<Code>> received = new ArrayList<>();
         for (int replica = 1; replica <= 2; replica++) {
             SingleReplicaClient client = clientOf(replica);
-            received.add(receivePushed(client));
-            var unused = client.blocking().queryAssignment(assignment("known"));
+            received.add(receiveAsPushConsumer(client));
+            var unused = client.blockingStub().queryAssignment(assignmentRequest("known"));
         }
         await().until(() -> group.store.stalledCalls.size() == 2);
-        group.replica(2).mood(FakeReplica.Behavior.SERVE);
+        group.replica(2).setBehavior(FakeReplica.Behavior.SERVE);
 
         for (CompletableFuture<Code> response : received) {
             assertThat(response.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
         }
 
-        assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled);
+        assertThat(group.store.stalledCalls).allMatch(ResponseSink::isCancelled);
         // The leader does not wait for messages this time.
-        assertThat(group.replica(2).lastReceive.orElseThrow().waitedNanos()).isGreaterThan(TimeUnit.MINUTES.toNanos(1));
+        assertThat(group.replica(2).lastReceiveContext.orElseThrow().waitedNanos())
+                .isGreaterThan(TimeUnit.MINUTES.toNanos(1));
     }
 
     @Test
     void pendingReceivesEndWhenTheirConsumerDisconnectsGracefully() throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
         SingleReplicaClient client = clientOf(1);
-        CompletableFuture<Code> received = receivePushed(client);
+        CompletableFuture<Code> received = receiveAsPushConsumer(client);
         await().until(() -> group.store.stalledCalls.size() == 1);
 
-        var unused = client.blocking().notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
+        var unused = client.blockingStub().notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
 
         assertThat(received.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        await().until(() -> group.store.stalledCalls.get(0).cancelled());
+        await().until(() -> group.store.stalledCalls.get(0).isCancelled());
     }
 
-    private static CompletableFuture<Code> receivePushed(SingleReplicaClient client) {
+    private static CompletableFuture<Code> receiveAsPushConsumer(SingleReplicaClient client) {
         CompletableFuture<Code> first = new CompletableFuture<>();
-        client.async()
+        client.asyncStub()
                 .receiveMessage(
                         ReceiveMessageRequest.newBuilder()
                                 .setAutoRenew(true)
@@ -345,7 +352,7 @@ final class BrokerClientServerTest {
         return first;
     }
 
-    private static QueryAssignmentRequest assignment(String topic) {
+    private static QueryAssignmentRequest assignmentRequest(String topic) {
         return QueryAssignmentRequest.newBuilder()
                 .setTopic(resource(topic))
                 .setGroup(resource("group-1"))
@@ -355,10 +362,11 @@ final class BrokerClientServerTest {
     @Test
     void callWaitsAtANewLeaderUntilItIsReady() {
         group.elect(2);
-        clientOf(1).blocking().sendMessage(SingleReplicaClient.send("m0"));
+        clientOf(1).blockingStub().sendMessage(SingleReplicaClient.send("m0"));
         group.replica(3).leadership.loseLeader(7);
         group.replica(1).leadership.becomeFollower(7, 3);
-        ListenableFuture<SendMessageResponse> first = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
+        ListenableFuture<SendMessageResponse> first =
+                clientOf(1).futureStub().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.replica(3).clientLimits.requestBudget().usedBytes() > 0);
 
         group.replica(3).leadership.becomeLeader(7, 3);
@@ -368,14 +376,14 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void lostOutcomeWithoutANewLeaderIsAProxyTimeout() throws Exception {
+    void unknownOutcomeWithoutANewLeaderReturnsProxyTimeout() throws Exception {
         restartWith(SHORT_LEADER_WAIT);
         group.elect(2);
         SingleReplicaClient client = clientOf(1);
         // The first connection to the leader may take longer than a call is held.
-        await().until(() -> sendStatus(client.blocking(), "m0") == Code.OK);
-        group.replica(2).mood(FakeReplica.Behavior.STALL);
-        ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m1"));
+        await().until(() -> sendStatus(client.blockingStub(), "m0") == Code.OK);
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
+        ListenableFuture<SendMessageResponse> sent = client.futureStub().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(2).closePeerPort();
@@ -388,10 +396,10 @@ final class BrokerClientServerTest {
     void leaderThatRestartsAtItsOldAddressIsUsedAgain() throws Exception {
         group.elect(2);
         SingleReplicaClient client = clientOf(1);
-        client.blocking().sendMessage(SingleReplicaClient.send("m1"));
+        client.blockingStub().sendMessage(SingleReplicaClient.send("m1"));
 
         group.replica(2).closePeerPort();
-        ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m2"));
+        ListenableFuture<SendMessageResponse> sent = client.futureStub().sendMessage(SingleReplicaClient.send("m2"));
         awaitQueuedCall(1);
         group.replica(2).reopenPeerPort();
 
@@ -400,10 +408,11 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void unknownOutcomeIsTriedAgain() throws Exception {
+    void callWithUnknownOutcomeIsRetried() throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.OUTCOME_UNKNOWN);
-        ListenableFuture<SendMessageResponse> sent = clientOf(3).future().sendMessage(SingleReplicaClient.send("m1"));
+        group.replica(2).setBehavior(FakeReplica.Behavior.OUTCOME_UNKNOWN);
+        ListenableFuture<SendMessageResponse> sent =
+                clientOf(3).futureStub().sendMessage(SingleReplicaClient.send("m1"));
         awaitQueuedCall(3);
 
         group.elect(1);
@@ -416,49 +425,49 @@ final class BrokerClientServerTest {
     @ValueSource(ints = {1, 3})
     void possiblyStoredSendIsNotReportedAsRejectedByTheNextLeader(int connected) throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.STALL_AFTER);
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL_AFTER);
         ListenableFuture<SendMessageResponse> sent =
-                clientOf(connected).future().sendMessage(SingleReplicaClient.send("m1"));
+                clientOf(connected).futureStub().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
 
-        group.replica(3).mood(FakeReplica.Behavior.NO_ROOM);
+        group.replica(3).setBehavior(FakeReplica.Behavior.NO_ROOM);
         group.elect(3);
 
         await().until(sent::isDone);
         assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
-        assertThat(sendStatus(clientOf(connected).blocking(), "m2")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(clientOf(connected).blockingStub(), "m2")).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
     void clientDisconnectCancelsItsCallAtTheLeader() throws Exception {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.STALL);
+        group.replica(2).setBehavior(FakeReplica.Behavior.STALL);
         Context.CancellableContext caller = Context.current().withCancellation();
         for (int replica = 1; replica <= 2; replica++) {
             SingleReplicaClient client = clientOf(replica);
-            var unused = caller.wrap(() -> client.future().sendMessage(SingleReplicaClient.send("m")))
+            var unused = caller.wrap(() -> client.futureStub().sendMessage(SingleReplicaClient.send("m")))
                     .call();
         }
         await().until(() -> group.store.stalledCalls.size() == 2);
 
         caller.cancel(null);
 
-        await().until(() -> group.store.stalledCalls.stream().allMatch(ResponseSink::cancelled));
+        await().until(() -> group.store.stalledCalls.stream().allMatch(ResponseSink::isCancelled));
     }
 
     @Test
     void leaderCallThatThrowsIsAnInternalError() {
         group.elect(2);
-        group.replica(2).mood(FakeReplica.Behavior.THROW);
+        group.replica(2).setBehavior(FakeReplica.Behavior.THROW);
 
         for (int replica = 1; replica <= 2; replica++) {
-            assertThat(sendStatus(clientOf(replica).blocking(), "m1")).isEqualTo(Code.INTERNAL_ERROR);
+            assertThat(sendStatus(clientOf(replica).blockingStub(), "m1")).isEqualTo(Code.INTERNAL_ERROR);
         }
     }
 
     @Test
     void callsOfLaterVersionsAreUnsupportedWithOrWithoutALeader() {
-        var stub = clientOf(1).blocking();
+        var stub = clientOf(1).blockingStub();
 
         List<Status> statuses = List.of(
                 stub.recallMessage(RecallMessageRequest.getDefaultInstance()).getStatus(),
@@ -474,7 +483,7 @@ final class BrokerClientServerTest {
     @Test
     void clientIdIsRequiredExceptForHeartbeats() {
         group.elect(1);
-        var stub = client(1, "").blocking();
+        var stub = client(1, "").blockingStub();
 
         assertThat(sendStatus(stub, "m1")).isEqualTo(Code.CLIENT_ID_REQUIRED);
         assertThat(stub.queryRoute(QueryRouteRequest.getDefaultInstance())
@@ -548,7 +557,8 @@ final class BrokerClientServerTest {
         group.replica(1).authorizer.denyUntil(() -> false);
 
         for (int replica : List.of(1, 2)) {
-            assertThat(sendStatus(client(replica, "stranger").blocking(), "m1")).isEqualTo(Code.HA_NOT_AVAILABLE);
+            assertThat(sendStatus(client(replica, "stranger").blockingStub(), "m1"))
+                    .isEqualTo(Code.HA_NOT_AVAILABLE);
         }
 
         assertThat(group.replica(1).clients.isKnown("stranger")).isFalse();
@@ -559,7 +569,7 @@ final class BrokerClientServerTest {
     void malformedRequestReturnsBadRequest() throws Exception {
         ByteString response = ClientCalls.blockingUnaryCall(
                 clientOf(1).channel,
-                MarshallerOverrides.raw(MessagingServiceGrpc.getHeartbeatMethod()),
+                MarshallerOverrides.withRawBytesMarshaller(MessagingServiceGrpc.getHeartbeatMethod()),
                 CallOptions.DEFAULT,
                 ByteString.copyFrom(new byte[] {(byte) 0xff, (byte) 0xff}));
 
@@ -568,13 +578,14 @@ final class BrokerClientServerTest {
 
     @Test
     void routesAreAnsweredWithoutALeader() {
-        var stub = clientOf(1).blocking();
+        var stub = clientOf(1).blockingStub();
 
-        QueryRouteResponse known = stub.queryRoute(route("known"));
+        QueryRouteResponse known = stub.queryRoute(routeRequest("known"));
         assertThat(known.getMessageQueuesList()).hasSize(4);
-        assertThat(stub.queryRoute(route("not-yet-there")).getMessageQueuesList())
+        assertThat(stub.queryRoute(routeRequest("not-yet-there")).getMessageQueuesList())
                 .hasSize(8);
-        assertThat(stub.queryRoute(route("no/topic")).getStatus().getCode()).isEqualTo(Code.ILLEGAL_TOPIC);
+        assertThat(stub.queryRoute(routeRequest("no/topic")).getStatus().getCode())
+                .isEqualTo(Code.ILLEGAL_TOPIC);
     }
 
     @Test
@@ -594,7 +605,7 @@ final class BrokerClientServerTest {
     void followersReportConnectedClientsToTheLeader() {
         group.elect(2);
         SingleReplicaClient client = client(1, "consumer-1");
-        client.blocking()
+        client.blockingStub()
                 .heartbeat(HeartbeatRequest.newBuilder()
                         .setClientType(ClientType.PUSH_CONSUMER)
                         .setGroup(resource("group-1"))
@@ -602,29 +613,29 @@ final class BrokerClientServerTest {
 
         await().until(() -> group.replica(2).clients.clientsOf("group-1").equals(List.of("consumer-1")));
 
-        client.blocking()
+        client.blockingStub()
                 .notifyClientTermination(NotifyClientTerminationRequest.newBuilder()
                         .setGroup(resource("group-1"))
                         .build());
         await().until(() -> !group.replica(2).clients.alive("consumer-1"));
 
         group.elect(3);
-        client.blocking().heartbeat(HeartbeatRequest.getDefaultInstance());
+        client.blockingStub().heartbeat(HeartbeatRequest.getDefaultInstance());
         await().until(() -> group.replica(3).clients.alive("consumer-1"));
     }
 
     private void awaitQueuedCall(int replica) {
-        await().until(() -> group.replica(replica).clientServer.heldBytes() > 0);
+        await().until(() -> group.replica(replica).clientServer.bytesWaitingForLeader() > 0);
     }
 
     private static List<ReceiveMessageResponse> receive(SingleReplicaClient client, int batchSize) {
         List<ReceiveMessageResponse> response = new ArrayList<>();
         var request = ReceiveMessageRequest.newBuilder().setBatchSize(batchSize);
-        client.blocking().receiveMessage(request.build()).forEachRemaining(response::add);
+        client.blockingStub().receiveMessage(request.build()).forEachRemaining(response::add);
         return response;
     }
 
-    private static QueryRouteRequest route(String topic) {
+    private static QueryRouteRequest routeRequest(String topic) {
         return QueryRouteRequest.newBuilder().setTopic(resource(topic)).build();
     }
 }

@@ -17,8 +17,8 @@ import java.util.Map;
 final class FakeBrokerGroup {
 
     /** For clients that do not retry: on a busy machine, connecting to the leader can outlast the default hold. */
-    static final RelayLimits LONG_LEADER_WAIT =
-            limits(Duration.ofMinutes(1), RelayLimits.DEFAULT.deadlineMargin(), RelayLimits.DEFAULT.heldBytesMax());
+    static final RelayLimits LONG_LEADER_WAIT = limits(
+            Duration.ofMinutes(1), RelayLimits.DEFAULT.deadlineMargin(), RelayLimits.DEFAULT.waitingCallBytesMax());
 
     /** Returns limits that keep the client port open however long a test takes to elect a leader. */
     static RelayLimits limits(Duration holdMax, Duration deadlineMargin, long heldBytesMax) {

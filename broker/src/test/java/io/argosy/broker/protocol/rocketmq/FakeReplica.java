@@ -76,8 +76,8 @@ final class FakeReplica {
     private final int peerPort;
     private Server peerServer;
     private volatile Behavior behavior = Behavior.SERVE;
-    volatile Optional<CallContext> lastSend = Optional.empty();
-    volatile Optional<CallContext> lastReceive = Optional.empty();
+    volatile Optional<CallContext> lastSendContext = Optional.empty();
+    volatile Optional<CallContext> lastReceiveContext = Optional.empty();
     private volatile List<RouteSource.Replica> replicas = List.of();
 
     FakeReplica(int id, Map<ReplicaId, InetSocketAddress> peers, FakeStore store, ClientPortTls tls, RelayLimits limits)
@@ -116,15 +116,15 @@ final class FakeReplica {
                         "SendMessage",
                         new LeaderOnlyRpcMethod(
                                 (context, request, sink) -> {
-                                    lastSend = Optional.of(context);
+                                    lastSendContext = Optional.of(context);
                                     handleAsLeader(response -> store.send(request, response), sink);
                                 },
                                 MessageFlow.IN,
-                                NoLeaderResponse.SEND_AGAIN),
+                                NoLeaderResponse.RETRY_SEND),
                         "ReceiveMessage",
                         new LeaderOnlyRpcMethod(
                                 (context, request, sink) -> {
-                                    lastReceive = Optional.of(context);
+                                    lastReceiveContext = Optional.of(context);
                                     handleAsLeader(response -> store.receive(request, response), sink);
                                 },
                                 MessageFlow.OUT,
@@ -150,7 +150,7 @@ final class FakeReplica {
         clientServer.start();
     }
 
-    void mood(Behavior changed) {
+    void setBehavior(Behavior changed) {
         behavior = changed;
     }
 
@@ -172,7 +172,7 @@ final class FakeReplica {
     }
 
     private Server openPeerPort() throws IOException {
-        NettyServerBuilder builder = PeerEndpoints.listener(
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), peerPort),
                 BrokerClientServer.RELAY_FRAME_BYTES_MAX);
         new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
@@ -226,7 +226,7 @@ final class FakeReplica {
         public void notLeader() {}
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return false;
         }
 
@@ -236,7 +236,7 @@ final class FakeReplica {
 
     private final class Routes implements RouteSource {
         @Override
-        public List<BrokerGroup> groups() {
+        public List<BrokerGroup> routedGroupNames() {
             LeadershipView.View view = leadership.view();
             return List.of(new BrokerGroup(
                     "g1",
@@ -250,7 +250,7 @@ final class FakeReplica {
         @Override
         public List<TopicQueues> placements(String topic) {
             return topic.equals("known")
-                    ? List.of(new TopicQueues(groups().get(0), 4, List.of(MessageType.NORMAL)))
+                    ? List.of(new TopicQueues(routedGroupNames().get(0), 4, List.of(MessageType.NORMAL)))
                     : List.of();
         }
     }

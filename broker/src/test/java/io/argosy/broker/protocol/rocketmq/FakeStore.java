@@ -31,29 +31,31 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** The store that three fake replicas share: messages in arrival order, deduplicated by ID. */
 final class FakeStore {
 
-    private final Map<String, Message> byId = new LinkedHashMap<>();
+    private final Map<String, Message> messagesById = new LinkedHashMap<>();
     private final Deque<Message> undelivered = new ArrayDeque<>();
 
     /** Calls that some leader took and never answered, because it was told to stall. */
     final List<ResponseSink> stalledCalls = new CopyOnWriteArrayList<>();
 
     synchronized List<String> messageIds() {
-        return List.copyOf(byId.keySet());
+        return List.copyOf(messagesById.keySet());
     }
 
     synchronized List<String> bodies() {
-        return byId.values().stream().map(m -> m.getBody().toStringUtf8()).toList();
+        return messagesById.values().stream()
+                .map(m -> m.getBody().toStringUtf8())
+                .toList();
     }
 
     private synchronized int append(Message message) {
-        if (byId.putIfAbsent(message.getSystemProperties().getMessageId(), message) == null) {
+        if (messagesById.putIfAbsent(message.getSystemProperties().getMessageId(), message) == null) {
             undelivered.add(message);
         }
-        return new ArrayList<>(byId.keySet())
+        return new ArrayList<>(messagesById.keySet())
                 .indexOf(message.getSystemProperties().getMessageId());
     }
 
-    private synchronized List<Message> take(int max) {
+    private synchronized List<Message> takeUndelivered(int max) {
         List<Message> taken = new ArrayList<>();
         while (taken.size() < max && !undelivered.isEmpty()) {
             taken.add(undelivered.poll());
@@ -62,7 +64,7 @@ final class FakeStore {
     }
 
     void send(ByteString bytes, ResponseSink sink) {
-        SendMessageRequest request = parsed(() -> SendMessageRequest.parseFrom(bytes));
+        SendMessageRequest request = parseUnchecked(() -> SendMessageRequest.parseFrom(bytes));
         SendMessageResponse.Builder response = SendMessageResponse.newBuilder().setStatus(Statuses.OK);
         for (Message message : request.getMessagesList()) {
             int offset = append(message);
@@ -78,8 +80,8 @@ final class FakeStore {
     }
 
     void receive(ByteString bytes, ResponseSink sink) {
-        ReceiveMessageRequest request = parsed(() -> ReceiveMessageRequest.parseFrom(bytes));
-        List<Message> messages = take(request.getBatchSize());
+        ReceiveMessageRequest request = parseUnchecked(() -> ReceiveMessageRequest.parseFrom(bytes));
+        List<Message> messages = takeUndelivered(request.getBatchSize());
         sink.next(ReceiveMessageResponse.newBuilder()
                 .setStatus(messages.isEmpty() ? Statuses.of(Code.MESSAGE_NOT_FOUND) : Statuses.OK)
                 .build()
@@ -98,7 +100,7 @@ final class FakeStore {
     }
 
     void ack(ByteString bytes, ResponseSink sink) {
-        AckMessageRequest request = parsed(() -> AckMessageRequest.parseFrom(bytes));
+        AckMessageRequest request = parseUnchecked(() -> AckMessageRequest.parseFrom(bytes));
         AckMessageResponse.Builder response = AckMessageResponse.newBuilder().setStatus(Statuses.OK);
         request.getEntriesList()
                 .forEach(entry -> response.addEntries(AckMessageResultEntry.newBuilder()
@@ -131,7 +133,7 @@ final class FakeStore {
         T parse() throws InvalidProtocolBufferException;
     }
 
-    private static <T> T parsed(Parser<T> parser) {
+    private static <T> T parseUnchecked(Parser<T> parser) {
         try {
             return parser.parse();
         } catch (InvalidProtocolBufferException e) {

@@ -9,52 +9,52 @@ import java.util.OptionalLong;
 /** Timers in real time until a test freezes them. Actions that are delayed after that run only in {@link #advance}. */
 final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
 
-    private record Delayed(long dueNanos, Runnable action) {}
+    private record ScheduledTask(long dueNanos, Runnable action) {}
 
     private final SystemTimeScheduler systemScheduler;
-    private final List<Delayed> delayed = new ArrayList<>();
-    private volatile OptionalLong frozenNanos = OptionalLong.empty();
+    private final List<ScheduledTask> delayed = new ArrayList<>();
+    private volatile OptionalLong frozenAtNanos = OptionalLong.empty();
 
     FreezableTimers(String threadName) {
         systemScheduler = new SystemTimeScheduler(threadName, System::nanoTime);
     }
 
     void freeze() {
-        frozenNanos = OptionalLong.of(systemScheduler.nanoTime());
+        frozenAtNanos = OptionalLong.of(systemScheduler.nanoTime());
     }
 
     /** Advances the frozen clock, after the actions that are due already. */
     void advance(Duration time) {
         systemScheduler.schedule(0, () -> {
-            long nowNanos = frozenNanos.orElseThrow() + time.toNanos();
-            frozenNanos = OptionalLong.of(nowNanos);
-            takeDue(nowNanos).forEach(delayed -> delayed.action.run());
+            long nowNanos = frozenAtNanos.orElseThrow() + time.toNanos();
+            frozenAtNanos = OptionalLong.of(nowNanos);
+            takeDueTasks(nowNanos).forEach(delayed -> delayed.action.run());
         });
     }
 
-    private synchronized List<Delayed> takeDue(long nowNanos) {
-        List<Delayed> due = delayed.stream()
+    private synchronized List<ScheduledTask> takeDueTasks(long nowNanos) {
+        List<ScheduledTask> due = delayed.stream()
                 .filter(delayed -> delayed.dueNanos - nowNanos <= 0)
                 .toList();
         delayed.removeAll(due);
         return due;
     }
 
-    private synchronized void cancel(Delayed action) {
+    private synchronized void cancel(ScheduledTask action) {
         delayed.remove(action);
     }
 
     @Override
     public long nanoTime() {
-        return frozenNanos.orElseGet(systemScheduler::nanoTime);
+        return frozenAtNanos.orElseGet(systemScheduler::nanoTime);
     }
 
     @Override
     public synchronized Handle schedule(long delayNanos, Runnable action) {
-        if (frozenNanos.isEmpty() || delayNanos <= 0) {
+        if (frozenAtNanos.isEmpty() || delayNanos <= 0) {
             return systemScheduler.schedule(delayNanos, action);
         }
-        Delayed later = new Delayed(nanoTime() + delayNanos, action);
+        ScheduledTask later = new ScheduledTask(nanoTime() + delayNanos, action);
         delayed.add(later);
         return () -> cancel(later);
     }

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
 
 final class LeaderlessPortCloserTest {
 
-    private boolean othersMayLead = true;
+    private boolean otherReplicasCanLead = true;
     private final ManualTimers timers = new ManualTimers();
     private final FakeLeadership leadership = new FakeLeadership();
     private final FakeCatchUp catchUp = new FakeCatchUp();
-    private LeaderlessPortCloser listener;
+    private LeaderlessPortCloser portCloser;
 
     private static final class FakeCatchUp implements StartupCatchUpStatus {
         private boolean caughtUp = true;
@@ -48,22 +48,22 @@ final class LeaderlessPortCloserTest {
     @BeforeEach
     void start() throws Exception {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("toy", Instant.now(), new SecureRandom()));
-        listener = new LeaderlessPortCloser(
+        portCloser = new LeaderlessPortCloser(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 address -> ClientListenerFactory.builder(address, tls, ClientLimits.ofProcess(1 << 10))
                         .build(),
                 leadership,
                 catchUp,
-                () -> othersMayLead,
-                RelayLimits.DEFAULT.leaderlessMax(),
+                () -> otherReplicasCanLead,
+                RelayLimits.DEFAULT.leaderlessTimeMax(),
                 () -> {},
                 timers);
-        listener.start();
+        portCloser.start();
     }
 
     @AfterEach
     void stop() {
-        listener.close();
+        portCloser.close();
         timers.advance(Duration.ofSeconds(10));
     }
 
@@ -75,14 +75,14 @@ final class LeaderlessPortCloserTest {
         leadership.loseLeader(2);
         timers.advance(Duration.ofMillis(4900));
 
-        assertThat(listener.isOpen()).isTrue();
+        assertThat(portCloser.isOpen()).isTrue();
     }
 
     @Test
     void portClosesAfterFiveSecondsWithoutALeaderAndOpensWithTheNext() throws Exception {
         leadership.becomeLeader(1, 1);
         timers.advance(Duration.ofSeconds(1));
-        ManagedChannel client = NettyChannelBuilder.forAddress("127.0.0.1", listener.port())
+        ManagedChannel client = NettyChannelBuilder.forAddress("127.0.0.1", portCloser.port())
                 .usePlaintext()
                 .build();
         client.getState(true);
@@ -91,14 +91,14 @@ final class LeaderlessPortCloserTest {
         leadership.loseLeader(2);
         timers.advance(Duration.ofMillis(5200));
 
-        assertThat(listener.isOpen()).isFalse();
+        assertThat(portCloser.isOpen()).isFalse();
         // GOAWAY: the client knows at once that it has to go elsewhere.
         await().until(() -> client.getState(false) != ConnectivityState.READY);
 
         leadership.becomeFollower(3, 2);
         await().until(() -> {
             timers.advance(Duration.ofMillis(100));
-            return listener.isOpen();
+            return portCloser.isOpen();
         });
         client.resetConnectBackoff();
         await().until(() -> client.getState(true) == ConnectivityState.READY);
@@ -112,23 +112,23 @@ final class LeaderlessPortCloserTest {
 
         leadership.loseLeader(4);
         timers.advance(Duration.ofMillis(500));
-        assertThat(listener.isOpen()).isTrue();
+        assertThat(portCloser.isOpen()).isTrue();
         timers.advance(Duration.ofMillis(500));
 
-        assertThat(listener.isOpen()).isFalse();
+        assertThat(portCloser.isOpen()).isFalse();
     }
 
     /** Clients have nowhere to go, and the other replica is back in seconds. */
     @Test
     void portOfALeaderWithoutSuccessorsStaysOpenUntilTheLeaderlessTimeout() {
-        othersMayLead = false;
+        otherReplicasCanLead = false;
         leadership.becomeLeader(4, 1);
         timers.advance(Duration.ofSeconds(1));
 
         leadership.loseLeader(4);
         timers.advance(Duration.ofMillis(4900));
 
-        assertThat(listener.isOpen()).isTrue();
+        assertThat(portCloser.isOpen()).isTrue();
     }
 
     @Test
@@ -136,16 +136,16 @@ final class LeaderlessPortCloserTest {
         catchUp.caughtUp = false;
         leadership.becomeFollower(1, 2);
         timers.advance(Duration.ofSeconds(1));
-        assertThat(listener.isOpen()).isTrue();
+        assertThat(portCloser.isOpen()).isTrue();
 
         catchUp.isFarBehind = true;
         timers.advance(Duration.ofSeconds(1));
-        assertThat(listener.isOpen()).isFalse();
+        assertThat(portCloser.isOpen()).isFalse();
 
         catchUp.isFarBehind = false;
         await().until(() -> {
             timers.advance(Duration.ofMillis(100));
-            return listener.isOpen();
+            return portCloser.isOpen();
         });
     }
 
@@ -157,16 +157,16 @@ final class LeaderlessPortCloserTest {
         leadership.loseLeader(5);
         timers.advance(Duration.ofMillis(4900));
 
-        assertThat(listener.isOpen()).isTrue();
+        assertThat(portCloser.isOpen()).isTrue();
     }
 
     @Test
     void closedListenerNeverOpensAgain() {
-        listener.close();
+        portCloser.close();
 
         leadership.becomeLeader(1, 1);
         timers.advance(Duration.ofSeconds(1));
 
-        assertThat(listener.isOpen()).isFalse();
+        assertThat(portCloser.isOpen()).isFalse();
     }
 }

@@ -13,20 +13,20 @@ import org.junit.jupiter.api.Test;
 final class RelayBatcherTest {
 
     private final List<Runnable> queuedTasks = new ArrayList<>();
-    private final List<RelayRequest> sent = new ArrayList<>();
+    private final List<RelayRequest> sentRequests = new ArrayList<>();
     private Executor loop = queuedTasks::add;
     private final RelayBatcher<RelayRequest> batcher = new RelayBatcher<>(
             this,
             () -> loop,
             frames -> RelayRequest.newBuilder().addAllBatch(frames).build(),
-            sent::add);
+            sentRequests::add);
 
     @Test
-    void peerThatHasNotAnnouncedBatchesGetsSingleFramesAtOnce() {
+    void peerWithoutBatchSupportGetsSingleFramesImmediately() {
         write(1, 10);
         write(2, 10);
 
-        assertThat(sent).extracting(RelayRequest::getCallId).containsExactly(1L, 2L);
+        assertThat(sentRequests).extracting(RelayRequest::getCallId).containsExactly(1L, 2L);
     }
 
     @Test
@@ -35,7 +35,7 @@ final class RelayBatcherTest {
         write(1, 10);
         write(2, 10);
         write(3, 10);
-        assertThat(sent).isEmpty();
+        assertThat(sentRequests).isEmpty();
         assertThat(queuedTasks).hasSize(1);
 
         queuedTasks.remove(0).run();
@@ -60,7 +60,7 @@ final class RelayBatcherTest {
     }
 
     @Test
-    void frameIsWrittenAtOnceIfTheEventLoopHasStopped() {
+    void frameIsWrittenImmediatelyIfTheEventLoopHasStopped() {
         batcher.enable();
         loop = task -> {
             throw new RejectedExecutionException();
@@ -80,7 +80,7 @@ final class RelayBatcherTest {
 
     /** Returns the call IDs in each message. */
     private List<List<Long>> callIds() {
-        return sent.stream()
+        return sentRequests.stream()
                 .map(message -> message.getBatchCount() == 0
                         ? List.of(message.getCallId())
                         : message.getBatchList().stream()

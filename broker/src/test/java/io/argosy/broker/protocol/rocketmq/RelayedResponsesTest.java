@@ -40,7 +40,7 @@ final class RelayedResponsesTest {
         group.elect(2);
         client = new SingleReplicaClient(group.replica(1).clientServer.port(), "c1");
         for (int i = 0; i < MESSAGES; i++) {
-            SendMessageResponse sent = client.blocking()
+            SendMessageResponse sent = client.blockingStub()
                     .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(new byte[BODY_BYTES])));
             assertOk(sent.getStatus());
         }
@@ -61,7 +61,7 @@ final class RelayedResponsesTest {
         slow.call.request(100);
 
         assertThat(slow.finished.await(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(slow.received).hasValue(MESSAGES + 2);
+        assertThat(slow.receivedCount).hasValue(MESSAGES + 2);
         await().until(() ->
                 responseBudget(1).usedBytes() == 0 && responseBudget(2).usedBytes() == 0);
         assertThat(requestBudget(1).usedBytes() + requestBudget(2).usedBytes()).isZero();
@@ -80,30 +80,30 @@ final class RelayedResponsesTest {
 
     @Test
     void followerStopsFetchingWhileResponsesAreUnread() {
-        responseBudget(1).forceReserve(responseBudget(1).max());
+        responseBudget(1).forceReserve(responseBudget(1).capacityBytes());
 
-        ReceiveMessageResponse first = client.blocking()
+        ReceiveMessageResponse first = client.blockingStub()
                 .receiveMessage(
                         ReceiveMessageRequest.newBuilder().setBatchSize(1).build())
                 .next();
 
         assertThat(first.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(sendStatus(client.blocking(), "small")).isEqualTo(Code.OK);
+        assertThat(sendStatus(client.blockingStub(), "small")).isEqualTo(Code.OK);
     }
 
     @Test
     void leaderWithoutMemoryForARequestRejectsIt() {
-        requestBudget(2).forceReserve(requestBudget(2).max());
+        requestBudget(2).forceReserve(requestBudget(2).capacityBytes());
 
-        assertThat(sendStatus(client.blocking(), "more")).isEqualTo(Code.TOO_MANY_REQUESTS);
-        requestBudget(2).release(requestBudget(2).max());
+        assertThat(sendStatus(client.blockingStub(), "more")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        requestBudget(2).release(requestBudget(2).capacityBytes());
 
-        assertThat(sendStatus(client.blocking(), "more")).isEqualTo(Code.OK);
+        assertThat(sendStatus(client.blockingStub(), "more")).isEqualTo(Code.OK);
         assertThat(requestBudget(2).usedBytes()).isZero();
     }
 
     private ByteBudget responseBudget(int replica) {
-        return group.replica(replica).clientLimits.responses();
+        return group.replica(replica).clientLimits.responseBudget();
     }
 
     private ByteBudget requestBudget(int replica) {
@@ -115,7 +115,7 @@ final class RelayedResponsesTest {
 
         final ClientCall<ReceiveMessageRequest, ReceiveMessageResponse> call;
         final CountDownLatch finished = new CountDownLatch(1);
-        final AtomicInteger received = new AtomicInteger();
+        final AtomicInteger receivedCount = new AtomicInteger();
 
         SlowReceive() {
             Metadata headers = new Metadata();
@@ -130,7 +130,7 @@ final class RelayedResponsesTest {
 
         @Override
         public void onMessage(ReceiveMessageResponse response) {
-            received.incrementAndGet();
+            receivedCount.incrementAndGet();
         }
 
         @Override

@@ -44,7 +44,8 @@ final class RetriedSendResponseRewriterTest {
                 .setStatus(Status.newBuilder().setCode(said))
                 .build();
 
-        assertThat(SendTogetherResponse.parseFrom(RetriedSendResponseRewriter.ofAtomicSend(response.toByteString()))
+        assertThat(SendTogetherResponse.parseFrom(
+                                RetriedSendResponseRewriter.rewriteAtomicSendResponse(response.toByteString()))
                         .getStatus()
                         .getCode())
                 .isEqualTo(told);

@@ -118,7 +118,8 @@ final class RocketMqJavaClientTest {
                 await().until(() -> sent.get() > before + 5 || sends.isDone());
                 group.loseLeader();
                 await().until(() -> sends.isDone()
-                        || group.replicas.stream().anyMatch(replica -> replica.clientServer.heldBytes() > 0));
+                        || group.replicas.stream()
+                                .anyMatch(replica -> replica.clientServer.bytesWaitingForLeader() > 0));
                 group.elect(next);
             }
             sends.join();

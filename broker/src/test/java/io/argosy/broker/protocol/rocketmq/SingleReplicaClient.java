@@ -29,19 +29,19 @@ final class SingleReplicaClient {
         this.clientId = clientId;
     }
 
-    MessagingServiceGrpc.MessagingServiceBlockingStub blocking() {
+    MessagingServiceGrpc.MessagingServiceBlockingStub blockingStub() {
         return MessagingServiceGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers()))
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    MessagingServiceGrpc.MessagingServiceFutureStub future() {
+    MessagingServiceGrpc.MessagingServiceFutureStub futureStub() {
         return MessagingServiceGrpc.newFutureStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers()))
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    MessagingServiceGrpc.MessagingServiceStub async() {
+    MessagingServiceGrpc.MessagingServiceStub asyncStub() {
         return MessagingServiceGrpc.newStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers()));
     }
@@ -57,7 +57,7 @@ final class SingleReplicaClient {
     MessagingServiceGrpc.MessagingServiceBlockingStub stubForLanguage(String language) {
         Metadata told = new Metadata();
         told.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), language);
-        return blocking().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told));
+        return blockingStub().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told));
     }
 
     private Metadata headers() {

@@ -21,21 +21,21 @@ import org.junit.jupiter.api.Test;
 class TransactionCheckDispatcherTest {
 
     private final ManualTimers timers = new ManualTimers();
-    private final Map<String, String> topics = new TreeMap<>();
-    private final Map<String, Integer> capacity = new HashMap<>();
-    private final List<String> received = new ArrayList<>();
-    private final List<List<Long>> rounds = new ArrayList<>();
+    private final Map<String, String> topicByClient = new TreeMap<>();
+    private final Map<String, Integer> capacityByClient = new HashMap<>();
+    private final List<String> receivedChecks = new ArrayList<>();
+    private final List<List<Long>> sentChecksPerRound = new ArrayList<>();
 
     private final TransactionCheckDispatcher checkDispatcher = new TransactionCheckDispatcher(
             new TransactionCheckStreams() {
                 @Override
                 public Set<String> topics() {
-                    return Set.copyOf(topics.values());
+                    return Set.copyOf(topicByClient.values());
                 }
 
                 @Override
                 public List<String> producersOf(String topic) {
-                    return topics.entrySet().stream()
+                    return topicByClient.entrySet().stream()
                             .filter(client -> client.getValue().equals(topic))
                             .map(Map.Entry::getKey)
                             .toList();
@@ -47,19 +47,19 @@ class TransactionCheckDispatcherTest {
                         String user,
                         TelemetryCommand command,
                         ClientSessionAuthorizer.AccessClaim needs) {
-                    int left = capacity.getOrDefault(client, -1);
+                    int left = capacityByClient.getOrDefault(client, -1);
                     if (left > 0) {
-                        capacity.put(client, left - 1);
-                        received.add(client);
+                        capacityByClient.put(client, left - 1);
+                        receivedChecks.add(client);
                     }
                     return left > 0 ? OfferResult.SENT : left == 0 ? OfferResult.BUSY : OfferResult.GONE;
                 }
             },
             timers);
 
-    private void producer(String client, String topic, int takes) {
-        topics.put(client, topic);
-        capacity.put(client, takes);
+    private void addProducer(String client, String topic, int takes) {
+        topicByClient.put(client, topic);
+        capacityByClient.put(client, takes);
     }
 
     private static ProducerQuestion statusCheck(long number, String topic) {
@@ -68,8 +68,8 @@ class TransactionCheckDispatcherTest {
 
     @Test
     void slowProducerGetsAllChecksWithoutBlockingOthers() {
-        producer("slow", "bills", 1);
-        producer("quick", "orders", 100);
+        addProducer("slow", "bills", 1);
+        addProducer("quick", "orders", 100);
 
         checkDispatcher.deliver(
                 List.of(
@@ -77,53 +77,54 @@ class TransactionCheckDispatcherTest {
                         statusCheck(2, "bills"),
                         statusCheck(3, "orders"),
                         statusCheck(4, "nowhere")),
-                rounds::add);
-        assertThat(received).containsExactly("slow", "quick");
-        assertThat(rounds).isEmpty();
+                sentChecksPerRound::add);
+        assertThat(receivedChecks).containsExactly("slow", "quick");
+        assertThat(sentChecksPerRound).isEmpty();
 
-        capacity.put("slow", 1);
+        capacityByClient.put("slow", 1);
         timers.advance(Duration.ofMillis(10));
-        assertThat(rounds).containsExactly(List.of(1L, 3L, 2L));
-        assertThat(checkDispatcher.topics()).containsExactlyInAnyOrder("bills", "orders");
+        assertThat(sentChecksPerRound).containsExactly(List.of(1L, 3L, 2L));
+        assertThat(checkDispatcher.topicsWithProducers()).containsExactlyInAnyOrder("bills", "orders");
     }
 
     @Test
     void checkThatNoProducerAcceptsDoesNotCountAsSent() {
-        producer("stuck", "bills", 0);
+        addProducer("stuck", "bills", 0);
 
-        checkDispatcher.deliver(List.of(statusCheck(1, "bills")), rounds::add);
+        checkDispatcher.deliver(List.of(statusCheck(1, "bills")), sentChecksPerRound::add);
         timers.advance(Duration.ofSeconds(2));
 
-        assertThat(rounds).containsExactly(List.of());
+        assertThat(sentChecksPerRound).containsExactly(List.of());
     }
 
     /** Others may only write to the topic. */
     @Test
     void checksGoOnlyToProducersOfTheSendingUser() {
         String ofShop = ClientKey.of("shop", "c1");
-        producer("c1", "bills", 100);
-        producer(ClientKey.of("neighbour", "c1"), "bills", 100);
-        producer(ofShop, "bills", 100);
+        addProducer("c1", "bills", 100);
+        addProducer(ClientKey.of("neighbour", "c1"), "bills", 100);
+        addProducer(ofShop, "bills", 100);
 
         checkDispatcher.deliver(
                 List.of(
                         statusCheck(1, "bills").toBuilder().setUser("shop").build(),
                         statusCheck(2, "bills").toBuilder().setUser("shop").build(),
                         statusCheck(3, "bills").toBuilder().setUser("gone").build()),
-                rounds::add);
+                sentChecksPerRound::add);
 
-        assertThat(received).containsExactly(ofShop, ofShop);
-        assertThat(rounds).containsExactly(List.of(1L, 2L));
+        assertThat(receivedChecks).containsExactly(ofShop, ofShop);
+        assertThat(sentChecksPerRound).containsExactly(List.of(1L, 2L));
     }
 
     @Test
     void checksAreSentToProducersRoundRobin() {
-        producer("one", "bills", 100);
-        producer("two", "bills", 100);
+        addProducer("one", "bills", 100);
+        addProducer("two", "bills", 100);
 
         checkDispatcher.deliver(
-                List.of(statusCheck(1, "bills"), statusCheck(2, "bills"), statusCheck(3, "bills")), rounds::add);
+                List.of(statusCheck(1, "bills"), statusCheck(2, "bills"), statusCheck(3, "bills")),
+                sentChecksPerRound::add);
 
-        assertThat(received).containsExactly("one", "two", "one");
+        assertThat(receivedChecks).containsExactly("one", "two", "one");
     }
 }

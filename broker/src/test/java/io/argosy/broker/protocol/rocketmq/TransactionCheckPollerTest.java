@@ -94,7 +94,7 @@ class TransactionCheckPollerTest {
                 new SingleReplicaClient(group.replica(replica).clientServer.port(), "producer");
         try {
             Source source = new Source();
-            group.replica(1).clientServer.statusChecks().setSource(source);
+            group.replica(1).clientServer.transactionCheckDispatcher().setCheckSource(source);
             group.elect(1);
             Producer producer = connectProducer(client);
 
@@ -118,7 +118,7 @@ class TransactionCheckPollerTest {
             await().until(() -> follower.clientServer.telemetry().topics().contains("known"));
             follower.clients.onTermination("producer");
 
-            group.replica(1).clientServer.statusChecks().setSource(new Source());
+            group.replica(1).clientServer.transactionCheckDispatcher().setCheckSource(new Source());
             group.elect(1);
 
             await().until(() -> producer.checkedIds.size() == CHECK_COUNT);
@@ -130,7 +130,7 @@ class TransactionCheckPollerTest {
 
     private static Producer connectProducer(SingleReplicaClient client) {
         Producer producer = new Producer();
-        client.async()
+        client.asyncStub()
                 .telemetry(producer)
                 .onNext(TelemetryCommand.newBuilder()
                         .setSettings(Settings.newBuilder()

@@ -8,10 +8,11 @@ import org.junit.jupiter.api.Test;
 
 class ProducerIdOwnershipTest {
 
-    private static final long DEDUP_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
+    private static final long DEDUP_WINDOW_NANOS =
+            TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.DEDUP_WINDOW_MILLIS);
 
-    private long nanos;
-    private final ProducerIdOwnership owners = new ProducerIdOwnership(() -> nanos);
+    private long nowNanos;
+    private final ProducerIdOwnership owners = new ProducerIdOwnership(() -> nowNanos);
 
     @Test
     void producerBelongsToTheUserThatStoredItsFirstBatch() {
@@ -38,18 +39,18 @@ class ProducerIdOwnershipTest {
         owners.claim(7, "shop");
         owners.claim(7, "shop");
         owners.release(7);
-        nanos += DEDUP_WINDOW_NANOS;
+        nowNanos += DEDUP_WINDOW_NANOS;
         owners.claim(1, "another");
         assertThat(owners.isOwnedByOtherUser(7, "neighbour"))
                 .as("it has a stream")
                 .isTrue();
 
         owners.release(7);
-        nanos += DEDUP_WINDOW_NANOS - 1;
+        nowNanos += DEDUP_WINDOW_NANOS - 1;
         owners.claim(2, "another");
         assertThat(owners.isOwnedByOtherUser(7, "neighbour")).isTrue();
 
-        nanos += DEDUP_WINDOW_NANOS;
+        nowNanos += DEDUP_WINDOW_NANOS;
         owners.claim(3, "another");
         assertThat(owners.isOwnedByOtherUser(7, "neighbour")).isFalse();
     }

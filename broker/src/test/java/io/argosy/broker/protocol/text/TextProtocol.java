@@ -85,7 +85,7 @@ public record TextProtocol(BrokerServices services) implements ClientProtocol {
             }
 
             @Override
-            public boolean cancelled() {
+            public boolean isCancelled() {
                 return false;
             }
 

@@ -11,9 +11,9 @@ import java.util.Set;
  */
 final class BackoffChecker {
 
-    private static final int MESSAGES = 5;
-    private static final long FAILING_MILLIS = 30_000;
-    private static final long PROBE_MILLIS = 10_000;
+    private static final int FAILED_MESSAGES_BEFORE_BACKOFF = 5;
+    private static final long FAILING_BEFORE_BACKOFF_MILLIS = 30_000;
+    private static final long PROBE_INTERVAL_MILLIS = 10_000;
     private static final long TRANSIT_MILLIS = 4_500;
 
     /** The time by which a new leader is certainly elected. */
@@ -27,8 +27,8 @@ final class BackoffChecker {
     /** The failures under one leader since the last success. */
     private static final class FailureStreak {
         final Map<String, Observation> observations = new HashMap<>();
-        final Set<String> failed = new HashSet<>();
-        long firstMillis;
+        final Set<String> failedMessageIds = new HashSet<>();
+        long firstFailureMillis;
         long backoffStartMillis = Long.MAX_VALUE;
 
         /** Returns whether the message was delivered during the backoff. */
@@ -39,7 +39,7 @@ final class BackoffChecker {
     }
 
     /** By group and topic. */
-    private final Map<String, FailureStreak> failing = new HashMap<>();
+    private final Map<String, FailureStreak> failureStreaks = new HashMap<>();
 
     /** By group and topic: acknowledgements without an answer, which may count at any time. */
     private final Map<String, Integer> inFlightAcks = new HashMap<>();
@@ -54,10 +54,10 @@ final class BackoffChecker {
     private final Map<String, Long> acknowledgedMillis = new HashMap<>();
 
     private final Set<String> backoffGroups = new HashSet<>();
-    private final Set<String> givenUp = new HashSet<>();
+    private final Set<String> deadLetterRequestedIds = new HashSet<>();
     private long leaderReadyMillis;
 
-    void mayWait(String group) {
+    void enableBackoff(String group) {
         backoffGroups.add(group);
     }
 
@@ -66,7 +66,7 @@ final class BackoffChecker {
     }
 
     boolean isBackingOff(long now, String group, String topic) {
-        FailureStreak known = failing.get(key(group, topic));
+        FailureStreak known = failureStreaks.get(key(group, topic));
         return known != null && now >= known.backoffStartMillis;
     }
 
@@ -76,21 +76,23 @@ final class BackoffChecker {
                 || inFlightAcks.getOrDefault(key(group, topic), 0) > 0) {
             return;
         }
-        FailureStreak known = failing.computeIfAbsent(key(group, topic), first -> new FailureStreak());
+        FailureStreak known = failureStreaks.computeIfAbsent(key(group, topic), first -> new FailureStreak());
         Observation before = known.observations.put(id, new Observation(now, attempt));
         if (before != null && attempt > before.attempt) {
             if (before.millis >= known.backoffStartMillis) {
                 throw new RuleViolation(Rule.BACKOFF, id, "an attempt of " + id + " counts, and " + group + " waits");
             }
-            if (known.failed.isEmpty()) {
-                known.firstMillis = now;
+            if (known.failedMessageIds.isEmpty()) {
+                known.firstFailureMillis = now;
             }
-            if (known.failed.add(id) && known.failed.size() == MESSAGES) {
-                known.backoffStartMillis = Math.max(now, known.firstMillis + FAILING_MILLIS) + TRANSIT_MILLIS;
+            if (known.failedMessageIds.add(id) && known.failedMessageIds.size() == FAILED_MESSAGES_BEFORE_BACKOFF) {
+                known.backoffStartMillis =
+                        Math.max(now, known.firstFailureMillis + FAILING_BEFORE_BACKOFF_MILLIS) + TRANSIT_MILLIS;
             }
         }
         long lately = known.observations.values().stream()
-                .filter(observation -> observation.millis >= Math.max(known.backoffStartMillis, now - PROBE_MILLIS))
+                .filter(observation ->
+                        observation.millis >= Math.max(known.backoffStartMillis, now - PROBE_INTERVAL_MILLIS))
                 .count();
         if (lately > OBSERVATIONS_MAX) {
             throw new RuleViolation(
@@ -105,15 +107,17 @@ final class BackoffChecker {
     }
 
     /** Returns whether the group cannot have backed off during the interval, because a message succeeded just before. */
-    boolean isAtFullSpeed(String group, String topic, long fromMillis, long toMillis) {
+    boolean cannotHaveBackedOff(String group, String topic, long fromMillis, long toMillis) {
         Success last = successes.get(key(group, topic));
-        return last != null && last.confirmedMillis < fromMillis && toMillis < last.sentMillis + FAILING_MILLIS;
+        return last != null
+                && last.confirmedMillis < fromMillis
+                && toMillis < last.sentMillis + FAILING_BEFORE_BACKOFF_MILLIS;
     }
 
     void onAckSent(long now, String group, String topic, String id) {
         acknowledgedMillis.putIfAbsent(key(group, id), now);
         inFlightAcks.merge(key(group, topic), 1, Integer::sum);
-        failing.remove(key(group, topic));
+        failureStreaks.remove(key(group, topic));
     }
 
     void onAcked(String group, String topic) {
@@ -122,18 +126,18 @@ final class BackoffChecker {
 
     /** The next leader counts failures from zero. */
     void onLeaderLost(long now) {
-        failing.clear();
+        failureStreaks.clear();
         leaderReadyMillis = now + ELECTION_MILLIS;
     }
 
     void onDeadLetterRequested(String id) {
-        givenUp.add(id);
+        deadLetterRequestedIds.add(id);
     }
 
     void onDeadLettered(String group, String topic, String id) {
         // If the log stalls, a message may be dead-lettered long after its last attempt.
-        FailureStreak known = failing.get(key(group, topic));
-        if (known != null && known.isProbeDelivery(id) && !givenUp.contains(id)) {
+        FailureStreak known = failureStreaks.get(key(group, topic));
+        if (known != null && known.isProbeDelivery(id) && !deadLetterRequestedIds.contains(id)) {
             throw new RuleViolation(Rule.BACKOFF, id, id + " is a dead letter, and " + group + " waits");
         }
     }

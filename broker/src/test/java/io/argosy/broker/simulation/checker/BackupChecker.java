@@ -6,10 +6,10 @@ import java.util.BitSet;
 public final class BackupChecker {
 
     /** How long a trim can take from its decision to its effect, including a paused or slow leader. */
-    private static final long TRIM_MILLIS = 25_000;
+    private static final long TRIM_DELAY_MILLIS_MAX = 25_000;
 
     /** How long the broker group may take to react once all faults are over. */
-    public static final long REACTION_MILLIS = 30_000;
+    public static final long RECOVERY_TIMEOUT_MILLIS = 30_000;
 
     private final BitSet archivedIndexes = new BitSet();
     private final BitSet reportedGaps = new BitSet();
@@ -36,7 +36,7 @@ public final class BackupChecker {
 
     /** The log is at the hard threshold, so a trim may pass the backup. */
     public void allowGap(long nowMillis) {
-        gapAllowedUntilMillis = nowMillis + TRIM_MILLIS;
+        gapAllowedUntilMillis = nowMillis + TRIM_DELAY_MILLIS_MAX;
     }
 
     /** A replica lists a gap. */
@@ -67,10 +67,13 @@ public final class BackupChecker {
 
     /** The leader has rejected sends for so long while the store is down. */
     public void onSendsRejected(long forMillis) {
-        require(forMillis < REACTION_MILLIS / 2, Rule.BACKUP_NO_WAIT, "the log stays full while the store is down");
+        require(
+                forMillis < RECOVERY_TIMEOUT_MILLIS / 2,
+                Rule.BACKUP_NO_WAIT,
+                "the log stays full while the store is down");
     }
 
-    /** {@link #REACTION_MILLIS} after the last fault. */
+    /** {@link #RECOVERY_TIMEOUT_MILLIS} after the last fault. */
     public void checkRestorable(long index, boolean restorable) {
         require(restorable, Rule.BACKUP_RESUMES, "entry " + index + " is still not restorable");
     }
@@ -88,7 +91,7 @@ public final class BackupChecker {
                 "entry " + acknowledgedIndex + " was acknowledged, but the hand-over ended at " + restorableIndex);
     }
 
-    /** {@link #REACTION_MILLIS} after a take-over. */
+    /** {@link #RECOVERY_TIMEOUT_MILLIS} after a take-over. */
     public void checkFenced(boolean rejectsClients) {
         require(rejectsClients, Rule.BACKUP_FENCED, "the broker group still serves clients after a take-over");
     }

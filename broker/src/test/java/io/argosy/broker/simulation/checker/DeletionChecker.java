@@ -19,11 +19,11 @@ public final class DeletionChecker {
     /**
      * The counts of one topic, as a replica reports them.
      *
-     * @param byGroup the counts by queue ID, for each consumer group that reads the topic
+     * @param deletedByGroupAndQueue the counts by queue ID, for each consumer group that reads the topic
      */
-    public record Counts(long withoutGroup, Map<String, Map<Integer, Long>> byGroup) {}
+    public record Counts(long deletedWithoutConsumerGroup, Map<String, Map<Integer, Long>> deletedByGroupAndQueue) {}
 
-    private record Report(Counts counts, long deleted, long millis) {}
+    private record Report(Counts counts, long deletedCount, long millis) {}
 
     private record Delivery(String group, String id) {}
 
@@ -57,16 +57,16 @@ public final class DeletionChecker {
         for (SendRecord send : sends.allRecords()) {
             send.position
                     .filter(at -> isInQueue(at, topic, queue) && at.offset() >= from && at.offset() < offset)
-                    .ifPresent(at -> classify(send, at, last));
+                    .ifPresent(at -> classifyAsReadOrUnread(send, at, last));
         }
     }
 
     /** Consumer groups that are missing from the last report start after the deleted message. */
-    private void classify(SendRecord send, Position position, Report last) {
-        for (String group : last.counts.byGroup.keySet()) {
-            if (deliveryChecker.isAwaitedSince(group, send, last.millis)) {
+    private void classifyAsReadOrUnread(SendRecord send, Position position, Report last) {
+        for (String group : last.counts.deletedByGroupAndQueue.keySet()) {
+            if (deliveryChecker.isUnconsumedSince(group, send, last.millis)) {
                 deletedUnread.put(new Delivery(group, send.sent.id()), position);
-            } else if (deliveryChecker.isReadSince(group, send, last.millis)) {
+            } else if (deliveryChecker.wasConsumedBefore(group, send, last.millis)) {
                 deletedRead.put(new Delivery(group, send.sent.id()), position);
             }
         }
@@ -85,24 +85,25 @@ public final class DeletionChecker {
         if (last == null) {
             return;
         }
-        long added = counts.withoutGroup - last.counts.withoutGroup;
-        if (added < (hasReader(topic, counts) ? 0 : deleted - last.deleted)
-                || added > (hasReader(topic, last.counts) ? 0 : deleted - last.deleted)) {
+        long added = counts.deletedWithoutConsumerGroup - last.counts.deletedWithoutConsumerGroup;
+        if (added < (hasConsumerGroup(topic, counts) ? 0 : deleted - last.deletedCount)
+                || added > (hasConsumerGroup(topic, last.counts) ? 0 : deleted - last.deletedCount)) {
             throw new RuleViolation(
                     Rule.COUNTED,
                     "",
-                    topic + " counts " + added + " of " + (deleted - last.deleted) + " deletions: " + counts);
+                    topic + " counts " + added + " of " + (deleted - last.deletedCount) + " deletions: " + counts);
         }
-        for (String group : last.counts.byGroup.keySet()) {
-            Map<Integer, Long> byQueue = counts.byGroup.getOrDefault(group, Map.of());
-            queues.forEach((queue, offset) -> check(group, topic, queue, offset, byQueue.getOrDefault(queue, 0L)));
+        for (String group : last.counts.deletedByGroupAndQueue.keySet()) {
+            Map<Integer, Long> byQueue = counts.deletedByGroupAndQueue.getOrDefault(group, Map.of());
+            queues.forEach((queue, offset) ->
+                    checkUnreadDeletionCount(group, topic, queue, offset, byQueue.getOrDefault(queue, 0L)));
         }
     }
 
-    private void check(String group, String topic, int queue, long deleted, long count) {
+    private void checkUnreadDeletionCount(String group, String topic, int queue, long deleted, long count) {
         deletedUnread.keySet().removeAll(possiblyAcked);
-        List<String> unread = ids(deletedUnread, group, topic, queue);
-        List<String> read = ids(deletedRead, group, topic, queue);
+        List<String> unread = deletedMessageIds(deletedUnread, group, topic, queue);
+        List<String> read = deletedMessageIds(deletedRead, group, topic, queue);
         if (count < unread.size() || count > deleted - read.size()) {
             throw new RuleViolation(
                     Rule.COUNTED,
@@ -112,7 +113,8 @@ public final class DeletionChecker {
         }
     }
 
-    private static List<String> ids(Map<Delivery, Position> deleted, String group, String topic, int queue) {
+    private static List<String> deletedMessageIds(
+            Map<Delivery, Position> deleted, String group, String topic, int queue) {
         return deleted.entrySet().stream()
                 .filter(entry -> entry.getKey().group.equals(group) && isInQueue(entry.getValue(), topic, queue))
                 .map(entry -> entry.getKey().id)
@@ -124,8 +126,8 @@ public final class DeletionChecker {
         return position.topic().equals(topic) && position.queue() == queue;
     }
 
-    private static boolean hasReader(String topic, Counts counts) {
-        return counts.byGroup.keySet().stream()
+    private static boolean hasConsumerGroup(String topic, Counts counts) {
+        return counts.deletedByGroupAndQueue.keySet().stream()
                 .anyMatch(group -> !ResourceNames.isDlqTopic(topic) || group.startsWith(ResourceNames.REDRIVE_PREFIX));
     }
 }

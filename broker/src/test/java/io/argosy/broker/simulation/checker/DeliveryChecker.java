@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** The broker cannot know whether a response this recent has arrived, so it may redeliver its messages. */
-    private static final long IN_DOUBT_MILLIS = 4_500;
+    private static final long RESPONSE_IN_DOUBT_MILLIS = 4_500;
 
     /** The maximum time from a leader's decision to its arrival at the client, including log stalls. */
     private static final long TRANSIT_MILLIS = 4_500;
@@ -33,16 +33,16 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static final long CLIENT_EXPIRY_MILLIS = 11_000;
 
     /** The time until all replicas know the filters of a new consumer. */
-    private static final long PROPAGATION_MILLIS = 3_000;
+    private static final long FILTER_PROPAGATION_MILLIS = 3_000;
 
     /** A lease is unconfirmed for 90 s. The margin covers the interval at which a leader confirms leases. */
-    private static final long UNCONFIRMED_MILLIS = 105_000;
+    private static final long LEASE_UNCONFIRMED_MILLIS = 105_000;
 
     /** The time after a replica's failure by which a leader serves all consumers again. */
     private static final long ELECTION_MILLIS = 20_000;
 
     /** A history does not wait for a lost response whose lease is longer than the default of 15 minutes. */
-    private static final long AWAITED_MILLIS_MAX = 15 * 60_000;
+    private static final long LEASE_EXPIRY_WAIT_MILLIS_MAX = 15 * 60_000;
 
     /** One consumer from its start to its end. */
     static final class Reader {
@@ -51,7 +51,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         /** An empty set matches all tags. */
         final Map<String, Set<String>> tagsByTopic;
 
-        final long sinceMillis;
+        final long startMillis;
         /** The time from which every leader knows the consumer. */
         long registeredMillis;
 
@@ -65,7 +65,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
         long lastDisconnectedMillis = -1;
         /** The time of the last response. A request proves nothing, because it may wait at a paused replica. */
-        long answeredMillis;
+        long lastResponseMillis;
 
         long polledMillis;
 
@@ -76,18 +76,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         boolean mayBeExpired(long now) {
             return gone
                     || (disconnectedMillis >= 0
-                            && answeredMillis <= disconnectedMillis
+                            && lastResponseMillis <= disconnectedMillis
                             && now - disconnectedMillis > CLIENT_EXPIRY_MILLIS);
         }
 
         /** The consumer may have reached only a partitioned leader. */
-        boolean leftUnnoticed() {
-            return gone && answeredMillis == 0;
+        boolean mayHaveLeftUndetected() {
+            return gone && lastResponseMillis == 0;
         }
 
-        Reader(long sinceMillis, String name, String group, Map<String, Set<String>> tagsByTopic) {
-            this.sinceMillis = sinceMillis;
-            this.registeredMillis = sinceMillis + PROPAGATION_MILLIS;
+        Reader(long startMillis, String name, String group, Map<String, Set<String>> tagsByTopic) {
+            this.startMillis = startMillis;
+            this.registeredMillis = startMillis + FILTER_PROPAGATION_MILLIS;
             this.name = name;
             this.group = group;
             this.tagsByTopic = tagsByTopic;
@@ -99,14 +99,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
     }
 
-    private static final class Hold {
+    private static final class HeldLease {
         final Reader reader;
         final String handle;
-        final long sinceMillis;
-        /** Later than {@link #sinceMillis} if the consumer was paused. It cannot confirm the delivery earlier. */
+        final long startMillis;
+        /** Later than {@link #startMillis} if the consumer was paused. It cannot confirm the delivery earlier. */
         final long receivedMillis;
 
-        long untilMillis;
+        long expiryMillis;
         boolean finished;
         /** Whether it is decided if this delivery counts as a failure. */
         boolean outcomeCounted;
@@ -119,16 +119,16 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         /** The consumer has renewed the lease, so the fast path does not shorten it. */
         boolean renewed;
 
-        Hold(Reader reader, String handle, long sinceMillis, long receivedMillis, long untilMillis) {
+        HeldLease(Reader reader, String handle, long startMillis, long receivedMillis, long expiryMillis) {
             this.reader = reader;
             this.handle = handle;
-            this.sinceMillis = sinceMillis;
+            this.startMillis = startMillis;
             this.receivedMillis = receivedMillis;
-            this.untilMillis = untilMillis;
+            this.expiryMillis = expiryMillis;
         }
 
         boolean isActive(long now) {
-            return !finished && now < untilMillis;
+            return !finished && now < expiryMillis;
         }
 
         /** Returns whether the broker must have known of this lease in all its recent decisions. */
@@ -141,7 +141,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
      * A message that a consumer held when an operator moved its consumer group, or when another consumer acknowledged it
      * late. The message group waits until the consumer has finished.
      */
-    private record HeldDuringSeek(SendRecord send, Hold hold) {}
+    private record HeldDuringSeek(SendRecord send, HeldLease hold) {}
 
     private enum Done {
         NO,
@@ -151,7 +151,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** One message in one group. */
     private static final class DeliveryState {
-        final List<Hold> holds = new ArrayList<>();
+        final List<HeldLease> leases = new ArrayList<>();
         Done done = Done.NO;
         boolean deadLetter;
         /** The message was dead-lettered because retention was about to delete it. */
@@ -162,12 +162,12 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         boolean skipped;
 
         long doneMillis;
-        int failures;
+        int failureCount;
         /** Responses that have arrived at a consumer that is still paused. */
         int unprocessedResponses;
 
         /** A consumer exited while it held this message, which may have caused the exit. */
-        boolean crashSuspect;
+        boolean mayHaveCrashedConsumer;
 
         /** The number of consumers that crashed while they held only this message. */
         int consumerExitCount;
@@ -179,19 +179,19 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         boolean acknowledgedLate;
 
         /** The number of stored outputs of atomic sends that acknowledged this message. */
-        int outputs;
+        int atomicOutputCount;
 
-        int acknowledgements;
+        int ackCount;
     }
 
     private static final class Group {
-        final int attempts;
+        final int attemptsMax;
         final boolean startsAtLatest;
         final Map<String, DeliveryState> deliveriesById = new HashMap<>();
         /** By topic: the time of the first poll, and of the first response. */
-        final Map<String, Long> polledMillis = new LinkedHashMap<>();
+        final Map<String, Long> firstPollMillisByTopic = new LinkedHashMap<>();
 
-        final Map<String, Long> answeredMillis = new HashMap<>();
+        final Map<String, Long> firstResponseMillisByTopic = new HashMap<>();
         final Set<String> seekedTopics = new HashSet<>();
 
         /** Topics with a seek in flight or of unknown outcome: every delivery is allowed, and none is required. */
@@ -211,8 +211,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         long pausedMillis;
         long lastSeekMillis;
 
-        Group(int attempts, boolean startsAtLatest) {
-            this.attempts = attempts;
+        Group(int attemptsMax, boolean startsAtLatest) {
+            this.attemptsMax = attemptsMax;
             this.startsAtLatest = startsAtLatest;
         }
 
@@ -220,15 +220,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             return deliveriesById.computeIfAbsent(id, absent -> new DeliveryState());
         }
 
-        Stream<Hold> holds() {
+        Stream<HeldLease> holds() {
             return Stream.concat(
-                    deliveriesById.values().stream().flatMap(delivery -> delivery.holds.stream()),
+                    deliveriesById.values().stream().flatMap(delivery -> delivery.leases.stream()),
                     heldDuringSeek.stream().map(HeldDuringSeek::hold));
         }
 
         void onOutcomeReported(String reader, String id) {
             Stream.concat(
-                            deliveryState(id).holds.stream(),
+                            deliveryState(id).leases.stream(),
                             heldDuringSeek.stream()
                                     .filter(seek -> seek.send.sent.id().equals(id))
                                     .map(HeldDuringSeek::hold))
@@ -248,16 +248,16 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private long replicaLostMillis = Long.MIN_VALUE / 2;
 
     /** The last interval in which the leader's log accepted no entries, with a margin at both ends. */
-    private long fullSinceMillis;
+    private long logFullSinceMillis;
 
-    private long fullUntilMillis;
+    private long logFullUntilMillis;
 
     /** The time from which no known fault or pause keeps the leader from serving consumers. */
-    private long servingMillis;
+    private long leaderServingSinceMillis;
 
     private final Map<String, List<SendRecord>> messageGroups = new HashMap<>();
     /** By topic and message group. */
-    private final Map<String, String> queueOf = new HashMap<>();
+    private final Map<String, String> queueByMessageGroup = new HashMap<>();
 
     private final Set<String> pulledTopics = new HashSet<>();
     private final OrderViolations orderViolations = new OrderViolations();
@@ -275,8 +275,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         groups.put(name, new Group(attempts, latest));
     }
 
-    void waitsIfAllFail(String group) {
-        backoffChecker.mayWait(group);
+    void enableBackoff(String group) {
+        backoffChecker.enableBackoff(group);
     }
 
     private String topicOf(String id) {
@@ -301,7 +301,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     void onEnqueued(SendRecord send, Position position) {
         if (fifoTopics.contains(position.topic()) && !send.sent.messageGroup().isEmpty()) {
-            String queue = queueOf.computeIfAbsent(
+            String queue = queueByMessageGroup.computeIfAbsent(
                     position.topic() + "/" + send.sent.messageGroup(), first -> position.queueName());
             if (!queue.equals(position.queueName())) {
                 throw new RuleViolation(
@@ -335,20 +335,20 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     void onPollStarted(long now, String reader, String topic) {
         reader(reader).polledMillis = now;
-        group(reader(reader).group).polledMillis.putIfAbsent(topic, now);
+        group(reader(reader).group).firstPollMillisByTopic.putIfAbsent(topic, now);
     }
 
     private void markAlive(long now, Reader reader) {
         if (reader.mayBeExpired(now)) {
             // Its messages may have been redelivered to other consumers.
-            holdsOf(reader).forEach(hold -> hold.inDoubt = true);
+            leasesOf(reader).forEach(hold -> hold.inDoubt = true);
         }
-        reader.answeredMillis = now;
+        reader.lastResponseMillis = now;
     }
 
     void onFirstResponse(long now, String reader, String topic) {
         markAlive(now, reader(reader));
-        group(reader(reader).group).answeredMillis.putIfAbsent(topic, now);
+        group(reader(reader).group).firstResponseMillisByTopic.putIfAbsent(topic, now);
     }
 
     void onDelivered(long now, long arrivedMillis, String name, Map<String, String> handles, long untilMillis) {
@@ -365,16 +365,16 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             delivery.nackedMillis = -1;
             // A consumer that was paused may process a response whose leases have ended.
             if (now - arrivedMillis >= TRANSIT_MILLIS) {
-                delivery.failures++;
+                delivery.failureCount++;
             } else if (!group.seekingTopics.contains(position.topic())) {
                 checkDelivery(now, arrivedMillis, reader, group, send, position, delivery, ahead);
             }
-            Hold hold = new Hold(reader, handle, arrivedMillis, now, untilMillis);
-            delivery.holds.forEach(earlier -> {
+            HeldLease hold = new HeldLease(reader, handle, arrivedMillis, now, untilMillis);
+            delivery.leases.forEach(earlier -> {
                 if (!earlier.outcomeCounted) {
                     earlier.outcomeCounted = true;
                     earlier.finished = true;
-                    delivery.failures++;
+                    delivery.failureCount++;
                 }
             });
             // The response may have been sent before the seek.
@@ -382,7 +382,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             hold.finished = hold.racesWithSeek;
             hold.inDoubt = arrivedMillis <= reader.lastDisconnectedMillis
                     || arrivedMillis <= replicaLostMillis + TRANSIT_MILLIS;
-            delivery.holds.add(hold);
+            delivery.leases.add(hold);
             delivery.unprocessedResponses--;
             ahead.add(id);
         });
@@ -396,7 +396,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void allowDelayUntil(long untilMillis) {
-        servingMillis = Math.max(servingMillis, untilMillis);
+        leaderServingSinceMillis = Math.max(leaderServingSinceMillis, untilMillis);
     }
 
     /** Checks that a poll did not wait while the broker had to deliver a message to its consumer. */
@@ -404,7 +404,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         Reader reader = reader(name);
         Group group = group(reader.group);
         long waitingMillis = arrivedMillis - reader.extraDelayMillis - TRANSIT_MILLIS;
-        if (waitingMillis <= Math.max(polledMillis, servingMillis)) {
+        if (waitingMillis <= Math.max(polledMillis, leaderServingSinceMillis)) {
             return;
         }
         for (SendRecord send : sends.allRecords()) {
@@ -412,8 +412,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             Optional<LostResponses.Response> lost = group.lost.responseOf(id);
             if (lost.isPresent()
                     && waitingMillis
-                            > Math.max(lost.get().dueMillis(), servingMillis + LostResponses.SHORTENED_LEASE_MILLIS)
-                    && isNextFor(reader, topic, send)) {
+                            > Math.max(
+                                    lost.get().leaseExpiryMillis(),
+                                    leaderServingSinceMillis + LostResponses.SHORTENED_LEASE_MILLIS)
+                    && isDeliverableTo(reader, topic, send)) {
                 throw new RuleViolation(
                         Rule.LOST_RESPONSE,
                         id,
@@ -422,8 +424,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                                 + lost.get().sentMillis() + " ms");
             }
             if (lost.isEmpty()
-                    && backoffChecker.isAtFullSpeed(reader.group, topic, waitingMillis, arrivedMillis)
-                    && isNextFor(reader, topic, send)
+                    && backoffChecker.cannotHaveBackedOff(reader.group, topic, waitingMillis, arrivedMillis)
+                    && isDeliverableTo(reader, topic, send)
                     && isVisibleSince(group.deliveryState(id), send, waitingMillis)) {
                 throw new RuleViolation(
                         Rule.FULL_SPEED,
@@ -434,21 +436,21 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     private static boolean isVisibleSince(DeliveryState delivery, SendRecord send, long millis) {
-        return delivery.holds.isEmpty()
-                ? send.position.orElseThrow().sinceMillis() < millis
+        return delivery.leases.isEmpty()
+                ? send.position.orElseThrow().enqueuedMillis() < millis
                 : delivery.nackedMillis >= 0 && delivery.nackedMillis + TRANSIT_MILLIS < millis;
     }
 
     /** Returns whether nothing but a lease of its own can keep the message from the consumer. */
-    private boolean isNextFor(Reader reader, String topic, SendRecord send) {
+    private boolean isDeliverableTo(Reader reader, String topic, SendRecord send) {
         Group group = group(reader.group);
         String id = send.sent.id();
         if (send.position.isEmpty()
                 || !send.sent.topic().equals(topic)
                 || !reader.subscribesTo(send.sent)
-                || !mustComeFirst(group, send)
+                || !mustBeConsumedBeforeSuccessors(group, send)
                 || group.seekedTopics.contains(topic)
-                || group.lost.mayBeIsolated(id, other -> group.deliveryState(other).done != Done.YES)
+                || group.lost.mayWaitBehindPoisonSuspect(id, other -> group.deliveryState(other).done != Done.YES)
                 || isInFlight(group, send)) {
             return false;
         }
@@ -456,41 +458,41 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         return messageGroup(send, send.position.get()).stream()
                 .filter(other -> other != send)
                 .noneMatch(other -> isInFlight(group, other)
-                        || lostUntilMillis(group, other) > lostUntilMillis(group, send)
+                        || lostResponseLeaseExpiryMillis(group, other) > lostResponseLeaseExpiryMillis(group, send)
                         || (other.position.orElseThrow().offset() < offset
                                 && group.deliveryState(other.sent.id()).done != Done.YES
                                 && !group.deliveryState(other.sent.id()).deadLetter));
     }
 
     private static boolean isInFlight(Group group, SendRecord send) {
-        return group.deliveryState(send.sent.id()).holds.stream().anyMatch(hold -> !hold.finished)
+        return group.deliveryState(send.sent.id()).leases.stream().anyMatch(hold -> !hold.finished)
                 || group.heldDuringSeek.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
     }
 
-    private static long lostUntilMillis(Group group, SendRecord send) {
+    private static long lostResponseLeaseExpiryMillis(Group group, SendRecord send) {
         return group.lost
                 .responseOf(send.sent.id())
-                .map(LostResponses.Response::dueMillis)
+                .map(LostResponses.Response::leaseExpiryMillis)
                 .orElse(0L);
     }
 
     /** Returns whether the message was lost with a lease that is too long for a history to wait for. */
-    private boolean isLostForLong(Group group, SendRecord send, long now) {
+    private boolean isLostWithLongLease(Group group, SendRecord send, long now) {
         return group.lost
                 .responseOf(send.sent.id())
-                .filter(lost -> lost.dueMillis() - lost.sentMillis() > AWAITED_MILLIS_MAX
-                        && now < lost.dueMillis()
+                .filter(lost -> lost.leaseExpiryMillis() - lost.sentMillis() > LEASE_EXPIRY_WAIT_MILLIS_MAX
+                        && now < lost.leaseExpiryMillis()
                         && !reader(lost.reader()).gone)
                 .isPresent();
     }
 
     /** Returns when the last lease of a lost response ends that a history waits for. */
-    long lastAwaitedLeaseMillis() {
+    long lastAwaitedLeaseExpiryMillis() {
         return groups.values().stream()
                 .flatMap(group ->
                         sends.allRecords().stream().flatMap(send -> group.lost.responseOf(send.sent.id()).stream()))
-                .filter(lost -> lost.dueMillis() - lost.sentMillis() <= AWAITED_MILLIS_MAX)
-                .mapToLong(LostResponses.Response::dueMillis)
+                .filter(lost -> lost.leaseExpiryMillis() - lost.sentMillis() <= LEASE_EXPIRY_WAIT_MILLIS_MAX)
+                .mapToLong(LostResponses.Response::leaseExpiryMillis)
                 .reduce(0, Math::max);
     }
 
@@ -498,7 +500,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onOutputStored(String groupName, String id) {
         Group group = group(groupName);
         boolean replayed = group.seekStartMillis.containsKey(topicOf(id)) || group.redriveRequested;
-        if (++group.deliveryState(id).outputs > 1 && !replayed) {
+        if (++group.deliveryState(id).atomicOutputCount > 1 && !replayed) {
             throw new RuleViolation(Rule.ATOMIC, id, groupName + " has stored two outputs of " + id);
         }
     }
@@ -509,7 +511,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void onLateResponse(String name, String id, String handle) {
-        holdOf(name, id, handle).ifPresent(hold -> hold.inDoubt = true);
+        leaseOf(name, id, handle).ifPresent(hold -> hold.inDoubt = true);
     }
 
     /** @param came when the response reached the consumer, which may have been paused since */
@@ -547,19 +549,19 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         if (delivery.done == Done.YES && !delivery.skipped && !maybeBeforeSeek && !late && !maybeBeforeAck) {
             throw new RuleViolation(Rule.NO_REDELIVERY, id, gets + ", which the group has acknowledged");
         }
-        Long asked = group.polledMillis.get(position.topic());
+        Long asked = group.firstPollMillisByTopic.get(position.topic());
         if (group.startsAtLatest
                 && !group.seekedTopics.contains(position.topic())
                 && asked != null
-                && position.sinceMillis() + APPLY_LAG_MILLIS < asked) {
+                && position.enqueuedMillis() + APPLY_LAG_MILLIS < asked) {
             throw new RuleViolation(Rule.START_POSITION, id, gets + ", which is before its starting position");
         }
-        for (Hold hold : delivery.holds) {
+        for (HeldLease hold : delivery.leases) {
             if (hold.isKnownToBroker(now)) {
                 throw new RuleViolation(
                         fifoTopics.contains(position.topic()) ? Rule.FIFO_ORDER : Rule.NO_REDELIVERY,
                         id,
-                        gets + ", but " + hold.reader.name + " lives and has it since " + hold.sinceMillis + " ms");
+                        gets + ", but " + hold.reader.name + " lives and has it since " + hold.startMillis + " ms");
             }
         }
         for (HeldDuringSeek left : group.heldDuringSeek) {
@@ -576,7 +578,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                     && before.position.orElseThrow().offset() < position.offset()
                     && !ahead.contains(before.sent.id())
                     && hasOnlineSubscriber(group, before)
-                    && mustComeFirst(group, before)) {
+                    && mustBeConsumedBeforeSuccessors(group, before)) {
                 orderViolations.add(
                         now,
                         () -> isDeleted(group, before),
@@ -595,34 +597,34 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private boolean blocksDelivery(HeldDuringSeek left, SendRecord send) {
         Position position = left.send.position.orElseThrow();
-        return position.offset() >= trimmed(position.queueName())
+        return position.offset() >= onTrimmed(position.queueName())
                 && messageGroup(send, send.position.orElseThrow()).contains(left.send);
     }
 
     private boolean isDeleted(Group group, SendRecord send) {
         Position position = send.position.orElseThrow();
-        return position.offset() < trimmed(position.queueName()) || group.deliveryState(send.sent.id()).expired;
+        return position.offset() < onTrimmed(position.queueName()) || group.deliveryState(send.sent.id()).expired;
     }
 
-    private boolean mustComeFirst(Group group, SendRecord send) {
+    private boolean mustBeConsumedBeforeSuccessors(Group group, SendRecord send) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
         return delivery.done == Done.NO
                 && !delivery.deadLetter
-                && isInGroupRange(group, send)
+                && isInConsumableOffsetRange(group, send)
                 && hasSubscriber(group, send);
     }
 
     /** Returns whether the message is retained, and at or after the consumer group's starting position. */
-    private boolean isInGroupRange(Group group, SendRecord send) {
+    private boolean isInConsumableOffsetRange(Group group, SendRecord send) {
         Position position = send.position.orElseThrow();
-        Long asked = group.polledMillis.get(position.topic());
-        Long answered = group.answeredMillis.get(position.topic());
+        Long asked = group.firstPollMillisByTopic.get(position.topic());
+        Long answered = group.firstResponseMillisByTopic.get(position.topic());
         return asked != null
                 && position.offset() >= minOffsets.getOrDefault(position.queueName(), 0L)
                 && !group.seekingTopics.contains(position.topic())
                 && (!group.startsAtLatest
                         || group.seekedTopics.contains(position.topic())
-                        || (answered != null && position.sinceMillis() > answered));
+                        || (answered != null && position.enqueuedMillis() > answered));
     }
 
     /** A message that only offline consumers subscribe to blocks no other message. */
@@ -634,32 +636,32 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** Returns whether a consumer subscribed before the message could be skipped, even if it is offline now. */
     private boolean hasSubscriber(Group group, SendRecord send) {
         Position position = send.position.orElseThrow();
-        long decidedMillis =
-                Math.max(position.sinceMillis(), group.polledMillis.getOrDefault(position.topic(), Long.MAX_VALUE));
+        long decidedMillis = Math.max(
+                position.enqueuedMillis(), group.firstPollMillisByTopic.getOrDefault(position.topic(), Long.MAX_VALUE));
         List<Reader> all = readers.values().stream()
                 .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(position.topic()))
                 .toList();
         // The broker does not know a new consumer yet. That matters only if another filter excludes the message.
         Predicate<Reader> subscribes = reader -> reader.subscribesTo(send.sent);
-        Predicate<Reader> known = reader ->
-                reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis) && !reader.leftUnnoticed();
+        Predicate<Reader> known = reader -> reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis)
+                && !reader.mayHaveLeftUndetected();
         return !all.isEmpty()
                 && (all.stream().allMatch(subscribes) || all.stream().anyMatch(known.and(subscribes)));
     }
 
-    private Stream<Hold> holdsOf(Reader reader) {
+    private Stream<HeldLease> leasesOf(Reader reader) {
         return group(reader.group).holds().filter(hold -> hold.reader == reader);
     }
 
-    private Optional<Hold> holdOf(String name, String id, String handle) {
-        return group(reader(name).group).deliveryState(id).holds.stream()
+    private Optional<HeldLease> leaseOf(String name, String id, String handle) {
+        return group(reader(name).group).deliveryState(id).leases.stream()
                 .filter(hold -> hold.reader.name.equals(name) && hold.handle.equals(handle))
                 .findFirst();
     }
 
     void renewed(String name, String id, String handle, long untilMillis) {
-        holdOf(name, id, handle).ifPresent(hold -> {
-            hold.untilMillis = Math.max(hold.untilMillis, untilMillis);
+        leaseOf(name, id, handle).ifPresent(hold -> {
+            hold.expiryMillis = Math.max(hold.expiryMillis, untilMillis);
             hold.renewed = true;
         });
     }
@@ -668,35 +670,36 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onLeaseEnded(long now, String name, String id, String handle) {
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
-        holdOf(name, id, handle).ifPresent(hold -> {
+        leaseOf(name, id, handle).ifPresent(hold -> {
             if (hold.isKnownToBroker(now)
                     && !hold.outcomeReported
                     && delivery.done == Done.NO
-                    && isInGroupRange(group, sends.recordOf(id))) {
+                    && isInConsumableOffsetRange(group, sends.recordOf(id))) {
                 throw new RuleViolation(
                         Rule.NO_REDELIVERY,
                         id,
                         name + " renews " + id + " in time, and is told that the lease has ended");
             }
-            hold.untilMillis = Math.min(hold.untilMillis, now);
+            hold.expiryMillis = Math.min(hold.expiryMillis, now);
         });
     }
 
     void onNack(long now, String name, String id, String handle) {
         DeliveryState delivery = group(reader(name).group).deliveryState(id);
-        holdOf(name, id, handle).ifPresent(hold -> {
+        leaseOf(name, id, handle).ifPresent(hold -> {
             delivery.nackedMillis = hold.isKnownToBroker(now) ? now : -1;
             hold.finished = true;
             hold.outcomeCounted = true;
         });
-        if (!backoffChecker.isBackingOff(now, reader(name).group, topicOf(id)) || mayEndSoon(reader(name).group)) {
-            delivery.failures++;
+        if (!backoffChecker.isBackingOff(now, reader(name).group, topicOf(id))
+                || backoffMayEndSoon(reader(name).group)) {
+            delivery.failureCount++;
         }
         group(reader(name).group).onOutcomeReported(name, id);
     }
 
     /** Another consumer may succeed, and end the backoff, before the nack reaches the leader. */
-    private boolean mayEndSoon(String groupName) {
+    private boolean backoffMayEndSoon(String groupName) {
         return group(groupName).holds().anyMatch(hold -> !hold.finished);
     }
 
@@ -705,18 +708,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group(reader(name).group).onOutcomeReported(name, id);
     }
 
-    void onArrived(String name, String id) {
+    void onMessageArrived(String name, String id) {
         group(reader(name).group).deliveryState(id).unprocessedResponses++;
     }
 
     void onFailure(String name, String id) {
-        group(reader(name).group).deliveryState(id).failures++;
+        group(reader(name).group).deliveryState(id).failureCount++;
     }
 
     void onAckSent(long now, String name, String id, String handle) {
         backoffChecker.onAckSent(now, reader(name).group, topicOf(id), id);
         DeliveryState delivery = group(reader(name).group).deliveryState(id);
-        delivery.acknowledgements++;
+        delivery.ackCount++;
         if (delivery.done == Done.NO) {
             delivery.done = Done.MAYBE;
         }
@@ -731,7 +734,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         backoffChecker.onAcked(reader(name).group, topicOf(id));
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
-        Optional<Hold> hold = holdOf(name, id, handle);
+        Optional<HeldLease> hold = leaseOf(name, id, handle);
         if (counts) {
             boolean inTime = hold.filter(mine -> mine.isKnownToBroker(now)).isPresent();
             if (inTime && delivery.done == Done.MAYBE) {
@@ -739,18 +742,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
             delivery.acknowledgedLate |= !inTime;
             // An atomic send with an expired lease may still commit while the message is being redelivered.
-            if (fifoTopics.contains(topicOf(id)) && (inTime || delivery.outputs == 0)) {
-                delivery.holds.stream()
+            if (fifoTopics.contains(topicOf(id)) && (inTime || delivery.atomicOutputCount == 0)) {
+                delivery.leases.stream()
                         .filter(other -> other.isKnownToBroker(now) && !other.outcomeReported)
                         .forEach(other -> group.heldDuringSeek.add(new HeldDuringSeek(sends.recordOf(id), other)));
             }
             // If no acknowledgement was sent since the last seek, this response belongs to an earlier one.
             delivery.done = delivery.done == Done.NO ? Done.MAYBE : Done.YES;
             delivery.doneMillis = now;
-            delivery.holds.stream()
-                    .filter(each ->
-                            group.heldDuringSeek.stream().noneMatch(left -> left.hold == each) || each.outcomeReported)
-                    .forEach(each -> each.finished = true);
+            delivery.leases.stream()
+                    .filter(lease -> group.heldDuringSeek.stream().noneMatch(left -> left.hold == lease)
+                            || lease.outcomeReported)
+                    .forEach(lease -> lease.finished = true);
         } else if (reader(name).mayAcknowledgeLate && !group.seekStartMillis.containsKey(topicOf(id))) {
             throw new RuleViolation(Rule.LATE_ACK, id, "the acknowledgement of " + id + " by " + name + " is rejected");
         } else {
@@ -759,9 +762,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** An atomic send also fails if the acknowledgement of an earlier delivery came first. */
-    void atomicSendRejected(long now, String name, String id, String handle) {
+    void onAtomicSendRejected(long now, String name, String id, String handle) {
         backoffChecker.onAcked(reader(name).group, topicOf(id));
-        if (group(reader(name).group).deliveryState(id).acknowledgements == 1) {
+        if (group(reader(name).group).deliveryState(id).ackCount == 1) {
             requireLeaseLost(now, name, id, handle);
         }
     }
@@ -769,13 +772,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private void requireLeaseLost(long now, String name, String id, String handle) {
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
-        Optional<Hold> hold = holdOf(name, id, handle);
+        Optional<HeldLease> hold = leaseOf(name, id, handle);
         Position position = sends.recordOf(id).position.orElseThrow();
         // Dead-lettering and retention end a lease, including one whose response is still in flight.
         if (hold.filter(mine -> mine.isKnownToBroker(now)).isPresent()
                 && !delivery.deadLetter
-                && position.offset() >= trimmed(position.queueName())
-                && delivery.holds.get(delivery.holds.size() - 1) == hold.get()
+                && position.offset() >= onTrimmed(position.queueName())
+                && delivery.leases.get(delivery.leases.size() - 1) == hold.get()
                 && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
             throw new RuleViolation(Rule.ACKNOWLEDGED, id, name + " acknowledges " + id + " in time, but is rejected");
         }
@@ -785,9 +788,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         Reader reader = reader(name);
         reader.gone = true;
         reader.goneMillis = now;
-        Map<DeliveryState, Hold> had = new LinkedHashMap<>();
+        Map<DeliveryState, HeldLease> had = new LinkedHashMap<>();
         for (DeliveryState delivery : group(reader.group).deliveriesById.values()) {
-            for (Hold hold : delivery.holds) {
+            for (HeldLease hold : delivery.leases) {
                 if (hold.reader == reader && !hold.finished && delivery.done != Done.YES) {
                     hold.finished = true;
                     hold.outcomeCounted = true;
@@ -800,16 +803,16 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             boolean alone = had.entrySet().stream()
                     .noneMatch(other -> other.getKey() != delivery
                             && other.getKey().done == Done.NO
-                            && other.getValue().untilMillis >= hold.untilMillis);
+                            && other.getValue().expiryMillis >= hold.expiryMillis);
             if (alone && !graceful) {
                 delivery.consumerExitCount++;
             }
             // The attempt may count for a message that was already a suspect, because suspects are isolated.
-            if (alone || delivery.crashSuspect || graceful || hold.untilMillis < now + TRANSIT_MILLIS) {
-                delivery.failures++;
+            if (alone || delivery.mayHaveCrashedConsumer || graceful || hold.expiryMillis < now + TRANSIT_MILLIS) {
+                delivery.failureCount++;
             }
         });
-        had.keySet().forEach(delivery -> delivery.crashSuspect = true);
+        had.keySet().forEach(delivery -> delivery.mayHaveCrashedConsumer = true);
     }
 
     /** One more attempt may count: the next leader knows neither of lost responses nor of consumer crashes. */
@@ -821,23 +824,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 groups.values().stream()
                         .map(group -> group.deliveryState(send.sent.id()))
                         .filter(delivery -> delivery.done != Done.YES)
-                        .forEach(delivery -> delivery.failures++);
+                        .forEach(delivery -> delivery.failureCount++);
             }
         }
         replicaLostMillis = now;
         allowDelayUntil(now + ELECTION_MILLIS);
-        answersMayBeLost(now);
+        onResponsesPossiblyLost(now);
         shortenLeases(now, hold -> true);
     }
 
     /** Applies the fast path: recent leases that were never renewed may end in 30 s. */
-    private void shortenLeases(long now, Predicate<Hold> affected) {
+    private void shortenLeases(long now, Predicate<HeldLease> affected) {
         groups.values().stream()
                 .flatMap(Group::holds)
                 .filter(affected)
-                .filter(hold -> !hold.renewed && now - hold.sinceMillis < UNCONFIRMED_MILLIS)
+                .filter(hold -> !hold.renewed && now - hold.startMillis < LEASE_UNCONFIRMED_MILLIS)
                 .forEach(hold ->
-                        hold.untilMillis = Math.min(hold.untilMillis, now + LostResponses.SHORTENED_LEASE_MILLIS));
+                        hold.expiryMillis = Math.min(hold.expiryMillis, now + LostResponses.SHORTENED_LEASE_MILLIS));
     }
 
     /** After an undelete, the messages of push consumers are redelivered even if they are being processed. */
@@ -849,23 +852,24 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onReplicaResumed(long now) {
         readers.values().stream()
                 .filter(reader -> reader.registeredMillis > replicaLostMillis)
-                .forEach(reader -> reader.registeredMillis = now + PROPAGATION_MILLIS);
+                .forEach(reader -> reader.registeredMillis = now + FILTER_PROPAGATION_MILLIS);
         // The replica reports now which connections ended while it was paused.
         shortenLeases(now, hold -> true);
         replicaLostMillis = now;
     }
 
     void onLogStalled(long now, long millis) {
-        if (now > fullUntilMillis) {
-            fullSinceMillis = now - APPLY_LAG_MILLIS;
+        if (now > logFullUntilMillis) {
+            logFullSinceMillis = now - APPLY_LAG_MILLIS;
         }
-        fullUntilMillis = Math.max(fullUntilMillis, now + millis + APPLY_LAG_MILLIS);
-        allowDelayUntil(fullUntilMillis);
+        logFullUntilMillis = Math.max(logFullUntilMillis, now + millis + APPLY_LAG_MILLIS);
+        allowDelayUntil(logFullUntilMillis);
     }
 
     /** The leader or a connection has failed, so the most recent responses may be lost. */
-    void answersMayBeLost(long now) {
-        long sinceMillis = Math.min(now - IN_DOUBT_MILLIS, now <= fullUntilMillis ? fullSinceMillis : now);
+    void onResponsesPossiblyLost(long now) {
+        long sinceMillis =
+                Math.min(now - RESPONSE_IN_DOUBT_MILLIS, now <= logFullUntilMillis ? logFullSinceMillis : now);
         groups.values().stream()
                 .flatMap(Group::holds)
                 .filter(hold -> hold.receivedMillis > sinceMillis)
@@ -875,23 +879,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** The broker cannot know which responses have arrived since the consumer's last request. */
     void onDisconnected(long now, String name) {
         Reader reader = reader(name);
-        if (reader.disconnectedMillis < 0 || reader.answeredMillis > reader.disconnectedMillis) {
+        if (reader.disconnectedMillis < 0 || reader.lastResponseMillis > reader.disconnectedMillis) {
             reader.disconnectedMillis = now;
         }
         reader.lastDisconnectedMillis = now;
         shortenLeases(now, hold -> hold.reader == reader);
         group(reader.group).lost.onDisconnected(now, name);
-        answersMayBeLost(now);
+        onResponsesPossiblyLost(now);
         // If a message has crashed consumers before, a lost response looks like another crash.
         group(reader.group).deliveriesById.values().stream()
                 .filter(delivery -> delivery.consumerExitCount >= 2 && delivery.done != Done.YES)
-                .forEach(delivery -> delivery.failures++);
+                .forEach(delivery -> delivery.failureCount++);
     }
 
     void onDeliveryAttempt(long now, String name, String id, int attempt) {
         String groupName = reader(name).group;
         backoffChecker.onDelivered(now, groupName, topicOf(id), id, attempt);
-        int attempts = group(groupName).attempts;
+        int attempts = group(groupName).attemptsMax;
         if (attempt > attempts) {
             throw new RuleViolation(
                     Rule.MAX_ATTEMPTS,
@@ -909,24 +913,24 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         if (!expired) {
             backoffChecker.onDeadLettered(groupName, topicOf(id), id);
         }
-        long timedOut = delivery.holds.stream()
+        long timedOut = delivery.leases.stream()
                 .filter(hold -> !hold.finished || (hold.racesWithSeek && !hold.outcomeCounted))
-                .filter(hold -> now + TRANSIT_MILLIS >= hold.untilMillis || hold.reader.mayBeExpired(now))
+                .filter(hold -> now + TRANSIT_MILLIS >= hold.expiryMillis || hold.reader.mayBeExpired(now))
                 .count();
         if (!expired
-                && delivery.failures + timedOut + delivery.unprocessedResponses < group.attempts
+                && delivery.failureCount + timedOut + delivery.unprocessedResponses < group.attemptsMax
                 && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
             throw new RuleViolation(
                     Rule.MAX_ATTEMPTS,
                     id,
-                    id + " is a dead letter of " + groupName + " after " + (delivery.failures + timedOut) + " of "
-                            + group.attempts + " attempts");
+                    id + " is a dead letter of " + groupName + " after " + (delivery.failureCount + timedOut) + " of "
+                            + group.attemptsMax + " attempts");
         }
         delivery.deadLetter = true;
         delivery.expired = expired;
         delivery.deadLetterMillis = now;
         group.heldDuringSeek.removeIf(left -> left.send.sent.id().equals(id));
-        delivery.holds.forEach(hold -> hold.finished = true);
+        delivery.leases.forEach(hold -> hold.finished = true);
     }
 
     void onSeekStarted(long now, String groupName, String topic) {
@@ -948,7 +952,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                     send.position.filter(at -> at.topic().equals(topic)).orElse(null);
             if (position != null) {
                 if (!messageGroup(send, position).isEmpty()) {
-                    group.deliveryState(send.sent.id()).holds.stream()
+                    group.deliveryState(send.sent.id()).leases.stream()
                             .filter(hold -> hold.isActive(now) && !hold.outcomeReported)
                             .forEach(hold -> group.heldDuringSeek.add(new HeldDuringSeek(send, hold)));
                 }
@@ -957,8 +961,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 DeliveryState before = group.deliveryState(send.sent.id());
                 DeliveryState delivery = new DeliveryState();
                 delivery.done = !again ? Done.YES : before.doneMillis >= since ? Done.MAYBE : Done.NO;
-                delivery.failures = (int) before.holds.stream()
-                        .filter(hold -> hold.sinceMillis >= since)
+                delivery.failureCount = (int) before.leases.stream()
+                        .filter(hold -> hold.startMillis >= since)
                         .count();
                 delivery.skipped = !again;
                 group.deliveriesById.put(send.sent.id(), delivery);
@@ -972,10 +976,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group.pausedMillis = now;
     }
 
-    void trimmed(String queueName, long offset, long sinceMillis, Rule promise) {
+    void onTrimmed(String queueName, long offset, long sinceMillis, Rule promise) {
         for (SendRecord send : sends.allRecords()) {
-            if (send.isAt(at ->
-                    at.queueName().equals(queueName) && at.offset() == offset - 1 && at.sinceMillis() >= sinceMillis)) {
+            if (send.positionMatches(at -> at.queueName().equals(queueName)
+                    && at.offset() == offset - 1
+                    && at.enqueuedMillis() >= sinceMillis)) {
                 throw new RuleViolation(
                         promise, send.sent.id(), send.sent.id() + " is deleted although there is space");
             }
@@ -989,11 +994,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Returns whether no known fault has an effect any more. */
     boolean isFaultFree(long now) {
-        return now > servingMillis + TRANSIT_MILLIS;
+        return now > leaderServingSinceMillis + TRANSIT_MILLIS;
     }
 
     @Override
-    public boolean isSurelyUnread(ReserveChecker.Stored message, long sinceMillis) {
+    public boolean isSurelyUnread(ReserveChecker.MessageRecord message, long sinceMillis) {
         List<Group> reading = groupsOf(message.topic());
         // An offset reset gives a consumer group progress in the topic, even if none of its consumers has read it.
         boolean wasReset = groups.values().stream()
@@ -1008,8 +1013,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         return isCurrentCopy(send, message)
                 && ((!wasReset && reading.stream().allMatch(group -> hasNotRead(group, send)))
                         || reading.stream()
-                                .filter(group -> group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE)
-                                        < sinceMillis)
+                                .filter(group ->
+                                        group.firstResponseMillisByTopic.getOrDefault(message.topic(), Long.MAX_VALUE)
+                                                < sinceMillis)
                                 .anyMatch(group -> hasNotRead(group, send)));
     }
 
@@ -1026,20 +1032,21 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     @Override
-    public boolean isSurelyRead(ReserveChecker.Stored message, long sinceMillis) {
+    public boolean isSurelyRead(ReserveChecker.MessageRecord message, long sinceMillis) {
         List<Group> reading = groupsOf(message.topic());
         return !reading.isEmpty()
                 && !pulledTopics.contains(message.topic())
                 && isCurrentCopy(sends.recordOf(message.id()), message)
-                && reading.stream().allMatch(group -> isReadSince(group, sends.recordOf(message.id()), sinceMillis));
+                && reading.stream()
+                        .allMatch(group -> wasConsumedBefore(group, sends.recordOf(message.id()), sinceMillis));
     }
 
     /** Returns whether the consumer group has certainly finished the message before the given time. */
-    boolean isReadSince(String group, SendRecord send, long sinceMillis) {
-        return isReadSince(group(group), send, sinceMillis);
+    boolean wasConsumedBefore(String group, SendRecord send, long sinceMillis) {
+        return wasConsumedBefore(group(group), send, sinceMillis);
     }
 
-    private static boolean isReadSince(Group group, SendRecord send, long sinceMillis) {
+    private static boolean wasConsumedBefore(Group group, SendRecord send, long sinceMillis) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
         return !group.seekStartMillis.containsKey(send.sent.topic())
                 && (delivery.deadLetter
@@ -1048,8 +1055,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** Returns whether the consumer group must still get the message, and was not reset since the given time. */
-    boolean isAwaitedSince(String group, SendRecord send, long sinceMillis) {
-        return group(group).lastSeekMillis < sinceMillis && mustComeFirst(group(group), send);
+    boolean isUnconsumedSince(String group, SendRecord send, long sinceMillis) {
+        return group(group).lastSeekMillis < sinceMillis && mustBeConsumedBeforeSuccessors(group(group), send);
     }
 
     String groupOf(String reader) {
@@ -1066,12 +1073,12 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** Returns false if a redrive has stored the message again. */
-    private static boolean isCurrentCopy(SendRecord send, ReserveChecker.Stored message) {
-        return send.isAt(at -> at.queue() == message.queue() && at.offset() == message.offset());
+    private static boolean isCurrentCopy(SendRecord send, ReserveChecker.MessageRecord message) {
+        return send.positionMatches(at -> at.queue() == message.queue() && at.offset() == message.offset());
     }
 
     /** Returns the first retained offset. */
-    long trimmed(String queueName) {
+    long onTrimmed(String queueName) {
         return minOffsets.getOrDefault(queueName, 0L);
     }
 
@@ -1083,7 +1090,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         SendRecord send = sends.recordOf(id);
         return readers.values().stream()
                 .filter(reader ->
-                        group(reader.group).deliveryState(id).holds.stream().anyMatch(hold -> hold.reader == reader)
+                        group(reader.group).deliveryState(id).leases.stream().anyMatch(hold -> hold.reader == reader)
                                 || (text.contains(reader.group) && reader.subscribesTo(send.sent)))
                 .map(reader -> reader.name)
                 .toList();
@@ -1096,9 +1103,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             Group group = named.getValue();
             for (SendRecord send : sends.allRecords()) {
                 if (send.position.isPresent()
-                        && mustComeFirst(group, send)
-                        && !isHeld(group, send, now)
-                        && !isLostForLong(group, send, now)
+                        && mustBeConsumedBeforeSuccessors(group, send)
+                        && !isLeased(group, send, now)
+                        && !isLostWithLongLease(group, send, now)
                         && !isBlocked(group, send, now)) {
                     boolean others = fifoTopics.contains(send.sent.topic())
                             && !send.sent.messageGroup().isEmpty();
@@ -1112,8 +1119,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         return Optional.empty();
     }
 
-    private static boolean isHeld(Group group, SendRecord send, long now) {
-        return group.deliveryState(send.sent.id()).holds.stream()
+    private static boolean isLeased(Group group, SendRecord send, long now) {
+        return group.deliveryState(send.sent.id()).leases.stream()
                 .anyMatch(hold -> hold.isActive(now) && !hold.reader.gone);
     }
 
@@ -1126,14 +1133,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         && !left.hold.reader.gone)) {
             return true;
         }
-        if (messageGroup(send, position).stream().anyMatch(other -> isLostForLong(group, other, now))) {
+        if (messageGroup(send, position).stream().anyMatch(other -> isLostWithLongLease(group, other, now))) {
             return true;
         }
         for (SendRecord other : messageGroup(send, position)) {
             if (other == send) {
                 return false;
             }
-            if (mustComeFirst(group, other) && isHeld(group, other, now)) {
+            if (mustBeConsumedBeforeSuccessors(group, other) && isLeased(group, other, now)) {
                 return true;
             }
         }

@@ -14,14 +14,14 @@ import java.util.Set;
  */
 public final class HistoryChecker {
 
-    private record Line(long millis, String text, Set<String> subjects) {}
+    private record TraceLine(long millis, String text, Set<String> subjects) {}
 
     private final SendChecker sends = new SendChecker();
-    private final DeliveryChecker deliveries = new DeliveryChecker(sends);
+    private final DeliveryChecker deliveryChecker = new DeliveryChecker(sends);
     private final BackupChecker backup = new BackupChecker();
-    private final ReserveChecker reserves = new ReserveChecker(deliveries);
-    private final DeletionChecker deletions = new DeletionChecker(sends, deliveries);
-    private final List<Line> trace = new ArrayList<>();
+    private final ReserveChecker reserves = new ReserveChecker(deliveryChecker);
+    private final DeletionChecker deletions = new DeletionChecker(sends, deliveryChecker);
+    private final List<TraceLine> trace = new ArrayList<>();
     private final Set<String> shortenedRetentionTopics = new HashSet<>();
     private long now;
     private long lastDeadLetterMillis;
@@ -33,7 +33,7 @@ public final class HistoryChecker {
     }
 
     private void record(String text, String... subjects) {
-        trace.add(new Line(now, text, Set.of(subjects)));
+        trace.add(new TraceLine(now, text, Set.of(subjects)));
     }
 
     /** Records an event of the broker group or its network, which appears in every trace. */
@@ -43,21 +43,21 @@ public final class HistoryChecker {
 
     // ---- topics and groups
 
-    public void topic(String name, boolean messagesInOrder) {
+    public void addTopic(String name, boolean messagesInOrder) {
         if (messagesInOrder) {
-            deliveries.addFifoTopic(name);
+            deliveryChecker.addFifoTopic(name);
         }
         record("topic " + name + (messagesInOrder ? " (fifo)" : ""));
     }
 
     /** @param latest whether the consumer group starts at the latest offset */
-    public void group(String name, int attempts, boolean latest) {
-        deliveries.group(name, attempts, latest);
+    public void addGroup(String name, int attempts, boolean latest) {
+        deliveryChecker.group(name, attempts, latest);
         record("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
     }
 
-    public void waitsIfAllFail(String group) {
-        deliveries.waitsIfAllFail(group);
+    public void enableBackoff(String group) {
+        deliveryChecker.enableBackoff(group);
         record("group " + group + " backs off if all messages fail");
     }
 
@@ -81,7 +81,7 @@ public final class HistoryChecker {
                         + (sent.messageGroup().isEmpty() ? "" : " in message group " + sent.messageGroup())
                         + (sent.tag().isEmpty() ? "" : " with tag " + sent.tag())
                         + (sent.dueMillis() == 0 ? "" : " for " + seconds(sent.dueMillis()))
-                        + (sent.half() ? " in a transaction" : ""),
+                        + (sent.isHalfMessage() ? " in a transaction" : ""),
                 sent.id());
     }
 
@@ -97,7 +97,7 @@ public final class HistoryChecker {
 
     /** An attempt to send has got the error TOO_MANY_REQUESTS. */
     public void onThrottled(String topic, String reason) {
-        if (deliveries.isFaultFree(now)) {
+        if (deliveryChecker.isFaultFree(now)) {
             reserves.onRejected(now, topic, sends.pendingCount(topic), reason);
         }
     }
@@ -108,18 +108,18 @@ public final class HistoryChecker {
 
     /** Called when the first replica applies the message. */
     public void onEnqueued(String id, String topic, int queue, long offset) {
-        if (deliveries.onRedriven(id)) {
+        if (deliveryChecker.onRedriven(id)) {
             sends.onRedriven(id);
         }
         record(id + " is stored in " + topic + "/" + queue + " at " + offset, id);
         sends.onEnqueued(now, id, topic, queue, offset);
         SendRecord send = sends.recordOf(id);
-        deliveries.onEnqueued(send, send.position.orElseThrow());
+        deliveryChecker.onEnqueued(send, send.position.orElseThrow());
     }
 
-    public void onEndRequested(String id, boolean commit) {
+    public void onTransactionEndRequested(String id, boolean commit) {
         record("its producer " + (commit ? "commits " : "rolls back ") + id, id);
-        sends.onEndRequested(id, commit);
+        sends.onTransactionEndRequested(id, commit);
     }
 
     public void onTransactionEnded(String id, boolean commit, boolean granted) {
@@ -146,13 +146,13 @@ public final class HistoryChecker {
 
     /** @param tags the subscribed tags by topic; an empty set matches all */
     public void onConsumerStarted(String reader, String group, Map<String, Set<String>> tags, String behavior) {
-        deliveries.onConsumerStarted(now, reader, group, tags);
+        deliveryChecker.onConsumerStarted(now, reader, group, tags);
         record(reader + " starts in group " + group + ", " + behavior + ", subscribes to " + tags, reader);
     }
 
     /** The consumer is a push consumer, and the feature level accepts its late acknowledgements. */
-    public void mayAcknowledgeLate(String reader) {
-        deliveries.mayAcknowledgeLate(reader);
+    public void allowLateAcks(String reader) {
+        deliveryChecker.mayAcknowledgeLate(reader);
     }
 
     /**
@@ -162,7 +162,7 @@ public final class HistoryChecker {
      * @param leaseMillis the documented time after which the messages are redelivered if the response is lost
      */
     public void onResponseSent(String reader, Map<String, String> handles, long leaseMillis) {
-        deliveries.onResponseSent(now, reader, handles, leaseMillis);
+        deliveryChecker.onResponseSent(now, reader, handles, leaseMillis);
     }
 
     /** The network or a relay drops a response with these messages, and the connection stays open. */
@@ -172,26 +172,26 @@ public final class HistoryChecker {
 
     /** A poll has ended without an error. Call it before {@link #onDelivered}. */
     public void onPolled(String reader, String topic, long askedMillis, long arrivedMillis) {
-        deliveries.onPolled(reader, topic, askedMillis, arrivedMillis);
+        deliveryChecker.onPolled(reader, topic, askedMillis, arrivedMillis);
     }
 
     /** A fault or an operator may keep the leader from serving consumers for this long. */
     public void allowConsumerDelay(long millis) {
-        deliveries.allowDelayUntil(now + millis);
+        deliveryChecker.allowDelayUntil(now + millis);
     }
 
     public void onPollStarted(String reader, String topic) {
-        deliveries.onPollStarted(now, reader, topic);
+        deliveryChecker.onPollStarted(now, reader, topic);
     }
 
     /** After its first response, even an empty one, a consumer must miss no message. */
     public void onFirstResponse(String reader, String topic) {
-        deliveries.onFirstResponse(now, reader, topic);
+        deliveryChecker.onFirstResponse(now, reader, topic);
     }
 
     /** A response with the message has arrived. A paused consumer processes it when it resumes. */
-    public void onArrived(String reader, String id) {
-        deliveries.onArrived(reader, id);
+    public void onMessageArrived(String reader, String id) {
+        deliveryChecker.onMessageArrived(reader, id);
     }
 
     /**
@@ -204,106 +204,106 @@ public final class HistoryChecker {
     public void onDelivered(String reader, long arrivedMillis, Map<String, String> handles, long untilMillis) {
         List<String> subjects = new ArrayList<>(handles.keySet());
         subjects.add(reader);
-        trace.add(new Line(now, reader + " gets " + String.join(" ", handles.keySet()), Set.copyOf(subjects)));
-        deliveries.onDelivered(now, arrivedMillis, reader, handles, untilMillis);
+        trace.add(new TraceLine(now, reader + " gets " + String.join(" ", handles.keySet()), Set.copyOf(subjects)));
+        deliveryChecker.onDelivered(now, arrivedMillis, reader, handles, untilMillis);
     }
 
     public void checkDeliveryAttempt(String reader, String id, int attempt) {
-        deliveries.onDeliveryAttempt(now, reader, id, attempt);
+        deliveryChecker.onDeliveryAttempt(now, reader, id, attempt);
     }
 
     /** The response arrived so close to the consumer's deadline that the broker cannot know whether it did. */
     public void onLateResponse(String reader, String id, String handle) {
-        deliveries.onLateResponse(reader, id, handle);
+        deliveryChecker.onLateResponse(reader, id, handle);
     }
 
     /** The broker has confirmed a renewal, so the lease lasts at least until the given time. */
     public void onRenewed(String reader, String id, String handle, long untilMillis) {
         record(reader + " has renewed " + id + " until " + seconds(untilMillis), reader, id);
-        deliveries.renewed(reader, id, handle, untilMillis);
+        deliveryChecker.renewed(reader, id, handle, untilMillis);
     }
 
     /** The broker has responded to a renewal that the lease has ended. */
     public void onLeaseExpired(String reader, String id, String handle) {
         record(reader + " is told that its lease of " + id + " has ended", reader, id);
-        deliveries.onLeaseEnded(now, reader, id, handle);
+        deliveryChecker.onLeaseEnded(now, reader, id, handle);
     }
 
     /** The output of an atomic send that acknowledges the message is stored. */
     public void onOutputStored(String group, String id) {
         record("an output of " + id + " by " + group + " is stored", id);
-        deliveries.onOutputStored(group, id);
+        deliveryChecker.onOutputStored(group, id);
     }
 
     /** An atomic send is rejected, because the consumer has lost the lease of its input. */
     public void onAtomicSendRejected(String reader, String id, String handle) {
         record("the atomic send of " + reader + " for " + id + " is rejected", reader, id);
-        deliveries.atomicSendRejected(now, reader, id, handle);
+        deliveryChecker.onAtomicSendRejected(now, reader, id, handle);
     }
 
     public void onNack(String reader, String id, String handle) {
         record(reader + " nacks " + id, reader, id);
-        deliveries.onNack(now, reader, id, handle);
+        deliveryChecker.onNack(now, reader, id, handle);
     }
 
     /** The consumer keeps the message and retries locally. */
     public void onFailure(String reader, String id) {
         record(reader + " fails with " + id, reader, id);
-        deliveries.onFailure(reader, id);
+        deliveryChecker.onFailure(reader, id);
     }
 
     public void onDeadLetterRequested(String reader, String id) {
         record(reader + " gives up " + id, reader, id);
-        deliveries.onDeadLetterRequested(reader, id);
+        deliveryChecker.onDeadLetterRequested(reader, id);
     }
 
     public void onAckSent(String reader, String id, String handle) {
         record(reader + " acknowledges " + id, reader, id);
-        deletions.markPossiblyAcked(deliveries.groupOf(reader), id);
-        deliveries.onAckSent(now, reader, id, handle);
+        deletions.markPossiblyAcked(deliveryChecker.groupOf(reader), id);
+        deliveryChecker.onAckSent(now, reader, id, handle);
     }
 
     /** @param counts false if the broker responds that the consumer has lost the lease */
     public void onAcked(String reader, String id, String handle, boolean counts) {
         record("the acknowledgement of " + id + " by " + reader + (counts ? " is done" : " is too late"), reader, id);
-        deliveries.onAcked(now, reader, id, handle, counts);
+        deliveryChecker.onAcked(now, reader, id, handle, counts);
     }
 
     /** @param graceful whether the consumer shut down cleanly, so that no message can have crashed it */
     public void onConsumerEnded(String reader, boolean graceful) {
         record(reader + (graceful ? " leaves" : " dies"), reader);
-        deliveries.onConsumerEnded(now, reader, graceful);
+        deliveryChecker.onConsumerEnded(now, reader, graceful);
     }
 
     /** A replica has failed. If it was the leader, its last responses and its unreplicated state are lost. */
-    public void leaderMayBeLost() {
-        deliveries.onLeaderLost(now);
+    public void onLeaderPossiblyLost() {
+        deliveryChecker.onLeaderLost(now);
     }
 
     /** The next leader will not know the decisions that are made during the stall. */
     public void onLogStalled(long millis) {
         record("the leader's log accepts no entries for " + millis + " ms");
-        deliveries.onLogStalled(now, millis);
+        deliveryChecker.onLogStalled(now, millis);
     }
 
     /** A paused replica resumes, and sends the responses that were in flight. */
     public void onReplicaResumed() {
-        deliveries.onReplicaResumed(now);
+        deliveryChecker.onReplicaResumed(now);
     }
 
     public void onDisconnected(String reader) {
         record(reader + " loses its connection", reader);
-        deliveries.onDisconnected(now, reader);
+        deliveryChecker.onDisconnected(now, reader);
     }
 
     /** Responses to the client have this additional latency, possibly until it exits. */
     public void onResponsesDelayed(String client, long millis) {
-        deliveries.onResponsesDelayed(client, millis);
+        deliveryChecker.onResponsesDelayed(client, millis);
     }
 
     /** Returns the time of the last dead-letter message or lease expiry that a history must wait for; 0 if none. */
-    public long lastAwaitedMillis() {
-        return Math.max(lastDeadLetterMillis, deliveries.lastAwaitedLeaseMillis());
+    public long lastDeadLetterOrExpiryMillis() {
+        return Math.max(lastDeadLetterMillis, deliveryChecker.lastAwaitedLeaseExpiryMillis());
     }
 
     /** @param expired it was about to be deleted */
@@ -314,7 +314,7 @@ public final class HistoryChecker {
         if (expired) {
             sends.recordOf(id).position.ifPresent(at -> reserves.onExpired(now, at.topic(), at.queue(), at.offset()));
         }
-        deliveries.onDeadLettered(now, group, id, expired);
+        deliveryChecker.onDeadLettered(now, group, id, expired);
     }
 
     // ---- operators
@@ -322,23 +322,23 @@ public final class HistoryChecker {
     /** The consumer group must read only one topic, and be its only reader. */
     public void onRedrive(String group) {
         record("an operator redrives the dead-letter queue of " + group);
-        deliveries.onRedriveRequested(group);
+        deliveryChecker.onRedriveRequested(group);
     }
 
     public void onSeekStarted(String group, String topic) {
         record("an operator resets the offsets of " + group + " in " + topic);
-        deliveries.onSeekStarted(now, group, topic);
+        deliveryChecker.onSeekStarted(now, group, topic);
     }
 
     public void onSeekApplied(String group, String topic, Map<Integer, Long> offsets) {
         record(group + " continues in " + topic + " at " + offsets);
-        deliveries.onSeekApplied(now, group, topic, offsets);
+        deliveryChecker.onSeekApplied(now, group, topic, offsets);
     }
 
     /** A consumer reads the topic by offset, and never commits one. */
     public void onPullStarted(String reader, String topic) {
         record(reader + " begins to pull from " + topic);
-        deliveries.onPullStarted(topic);
+        deliveryChecker.onPullStarted(topic);
     }
 
     /** A pull consumer has received these messages between two offsets. */
@@ -346,28 +346,29 @@ public final class HistoryChecker {
         if (!ids.isEmpty()) {
             record(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
         }
-        sends.onPulled(reader, topic + "/" + queue, from, ids, next, deliveries.trimmed(topic + "/" + queue));
+        sends.onPulled(reader, topic + "/" + queue, from, ids, next, deliveryChecker.onTrimmed(topic + "/" + queue));
     }
 
     public void onPaused(String group, boolean paused) {
         record("an operator " + (paused ? "pauses " : "resumes ") + group);
-        deliveries.onPaused(now, group, paused);
+        deliveryChecker.onPaused(now, group, paused);
     }
 
     /** The topic can be undeleted for a day. The leader's unreplicated state of the topic is lost. */
     public void onTopicDeleted(String topic) {
         record("an operator deletes " + topic);
         reserves.exemptTopic(topic);
-        deliveries.onLeaderLost(now);
+        deliveryChecker.onLeaderLost(now);
     }
 
     /** @param ends the end offsets by queue ID */
-    public void onUndeleted(String topic, Map<Integer, Long> ends) {
+    public void onTopicUndeleted(String topic, Map<Integer, Long> ends) {
         record(topic + " is back, and ends at " + ends);
-        deliveries.onLeaderLost(now);
-        deliveries.revokeLeases();
+        deliveryChecker.onLeaderLost(now);
+        deliveryChecker.revokeLeases();
         for (SendRecord send : sends.allRecords()) {
-            if (send.isAt(at -> at.topic().equals(topic) && at.offset() >= ends.getOrDefault(at.queue(), 0L))) {
+            if (send.positionMatches(
+                    at -> at.topic().equals(topic) && at.offset() >= ends.getOrDefault(at.queue(), 0L))) {
                 throw new RuleViolation(
                         Rule.UNDELETED, send.sent.id(), send.sent.id() + " has not come back with its topic");
             }
@@ -386,8 +387,8 @@ public final class HistoryChecker {
         record(topic + "/" + queue + " begins at " + offset);
         deletions.deleted(topic, queue, offset);
         Rule rule = shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT;
-        deliveries.trimmed(topic + "/" + queue, offset, keptSinceMillis, rule);
-        reserves.deleted(now, topic, queue, offset);
+        deliveryChecker.onTrimmed(topic + "/" + queue, offset, keptSinceMillis, rule);
+        reserves.onDeleted(now, topic, queue, offset);
     }
 
     /** The replicas that have applied the whole log report how many messages were deleted unread. */
@@ -404,16 +405,16 @@ public final class HistoryChecker {
         } catch (RuleViolation unfinished) {
             return Optional.of(unfinished);
         }
-        return deliveries.findUndelivered(now);
+        return deliveryChecker.findUndelivered(now);
     }
 
     /** Returns the events of the affected message, of its consumers and of the broker group. */
     public String formatHistory(RuleViolation broken) {
         Set<String> subjects = new HashSet<>(Set.of(broken.messageId()));
-        subjects.addAll(deliveries.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));
+        subjects.addAll(deliveryChecker.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));
         StringBuilder text = new StringBuilder("BROKEN  \"" + broken.rule().statement() + "\" (docs/"
                 + broken.rule().section() + "): " + broken.getMessage() + "\n");
-        for (Line line : trace) {
+        for (TraceLine line : trace) {
             if (Boolean.getBoolean("sim.wholeStory")
                     || subjects.containsAll(line.subjects)
                     || line.subjects.contains(broken.messageId())) {

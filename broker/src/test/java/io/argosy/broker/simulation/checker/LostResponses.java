@@ -12,14 +12,14 @@ final class LostResponses {
     static final long SHORTENED_LEASE_MILLIS = 30_000;
 
     /** The maximum age of a lease that a lost connection is certain to shorten: 90 s, less a margin. */
-    private static final long SHORTENED_AGE_MILLIS = 80_000;
+    private static final long SHORTENABLE_LEASE_AGE_MILLIS_MAX = 80_000;
 
     /**
      * The newest response that carried a message.
      *
-     * @param dueMillis the time at which the lease ends at the latest, unless the leader changes
+     * @param leaseExpiryMillis the time at which the lease ends at the latest, unless the leader changes
      */
-    record Response(String reader, String handle, long sentMillis, long dueMillis) {}
+    record Response(String reader, String handle, long sentMillis, long leaseExpiryMillis) {}
 
     private final Map<String, Response> responsesById = new HashMap<>();
 
@@ -45,10 +45,10 @@ final class LostResponses {
     /** Applies the fast path: the brokers see that a connection of the consumer has ended. */
     void onDisconnected(long now, String reader) {
         long shortenedMillis = now + SHORTENED_LEASE_MILLIS;
-        responsesById.replaceAll(
-                (id, lost) -> lost.reader.equals(reader) && now - lost.sentMillis < SHORTENED_AGE_MILLIS
-                        ? new Response(reader, lost.handle, lost.sentMillis, Math.min(lost.dueMillis, shortenedMillis))
-                        : lost);
+        responsesById.replaceAll((id, lost) -> lost.reader.equals(reader)
+                        && now - lost.sentMillis < SHORTENABLE_LEASE_AGE_MILLIS_MAX
+                ? new Response(reader, lost.handle, lost.sentMillis, Math.min(lost.leaseExpiryMillis, shortenedMillis))
+                : lost);
     }
 
     Optional<Response> responseOf(String id) {
@@ -61,13 +61,14 @@ final class LostResponses {
      *
      * @param isUnfinished tells by id whether the broker may still have to deliver a message
      */
-    boolean mayBeIsolated(String id, Predicate<String> isUnfinished) {
-        return maybeSuspect(id)
+    boolean mayWaitBehindPoisonSuspect(String id, Predicate<String> isUnfinished) {
+        return mayBeSuspectedPoisonMessage(id)
                 && deliveryCounts.keySet().stream()
-                        .anyMatch(other -> !other.equals(id) && maybeSuspect(other) && isUnfinished.test(other));
+                        .anyMatch(other ->
+                                !other.equals(id) && mayBeSuspectedPoisonMessage(other) && isUnfinished.test(other));
     }
 
-    private boolean maybeSuspect(String id) {
+    private boolean mayBeSuspectedPoisonMessage(String id) {
         return deliveryCounts.getOrDefault(id, 0) >= 2;
     }
 }

@@ -11,22 +11,23 @@ import java.util.function.BooleanSupplier;
 final class OrderViolations {
 
     /** Deletions are polled every 100 ms, at a leader that may apply them later than another replica. */
-    private static final long DELETED_BY_MILLIS = 1_000;
+    private static final long DELETION_DETECTION_TIMEOUT_MILLIS = 1_000;
 
-    private record Reordering(long untilMillis, BooleanSupplier deleted, RuleViolation violation) {}
+    private record Reordering(
+            long deadlineMillis, BooleanSupplier isOvertakenMessageDeleted, RuleViolation violation) {}
 
     private final List<Reordering> unresolvedReorderings = new ArrayList<>();
 
     /** @param deleted whether the earlier message is deleted by now, or was dead-lettered ahead of its deletion */
     void add(long now, BooleanSupplier deleted, RuleViolation broken) {
-        unresolvedReorderings.add(new Reordering(now + DELETED_BY_MILLIS, deleted, broken));
+        unresolvedReorderings.add(new Reordering(now + DELETION_DETECTION_TIMEOUT_MILLIS, deleted, broken));
     }
 
     /** Throws as soon as it is clear that an earlier message stays. */
     void check(long now) {
-        unresolvedReorderings.removeIf(reordering -> reordering.deleted.getAsBoolean());
+        unresolvedReorderings.removeIf(reordering -> reordering.isOvertakenMessageDeleted.getAsBoolean());
         for (Reordering reordering : unresolvedReorderings) {
-            if (now > reordering.untilMillis) {
+            if (now > reordering.deadlineMillis) {
                 throw reordering.violation;
             }
         }

@@ -27,24 +27,24 @@ public final class ReserveChecker {
     /** Tells what the consumer groups have done with a message. */
     interface Consumption {
         /** Returns whether the broker must have counted the message as unread since the given time. */
-        boolean isSurelyUnread(Stored message, long sinceMillis);
+        boolean isSurelyUnread(MessageRecord message, long sinceMillis);
 
         /** Returns whether the broker must have counted the message as read since the given time. */
-        boolean isSurelyRead(Stored message, long sinceMillis);
+        boolean isSurelyRead(MessageRecord message, long sinceMillis);
     }
 
     /** @param entryBytes the size of the whole log entry that contains the message */
-    record Stored(String id, String topic, int queue, long offset, long entryBytes, long sinceMillis) {}
+    record MessageRecord(String id, String topic, int queue, long offset, long entryBytes, long storedAtMillis) {}
 
     private static final class Topic {
         /** The messages of each queue, in offset order. */
-        final Map<Integer, List<Stored>> queues = new TreeMap<>();
+        final Map<Integer, List<MessageRecord>> queues = new TreeMap<>();
 
-        final Map<Stored, Long> deletedMillis = new HashMap<>();
+        final Map<MessageRecord, Long> deletedMillis = new HashMap<>();
         long reserveBytes;
         boolean rejectsWhenFull;
         /** The history does not list its messages, so its backlog has no upper bound. */
-        boolean isFlood;
+        boolean isFloodTopic;
     }
 
     private final Consumption consumption;
@@ -63,7 +63,7 @@ public final class ReserveChecker {
     }
 
     /** The broker group has a reserve pool from the start. Without this call, deletions are not checked. */
-    public void setPool(long logBytesMax, long retentionMillis) {
+    public void configureReservePool(long logBytesMax, long retentionMillis) {
         this.poolBytes = logBytesMax / LOG_TO_POOL_RATIO;
         this.retentionMillis = retentionMillis;
         exemptUntilMillis = -1;
@@ -75,7 +75,7 @@ public final class ReserveChecker {
     }
 
     public void isFlood(String name) {
-        topic(name).isFlood = true;
+        topic(name).isFloodTopic = true;
     }
 
     /** An operator has deleted the topic or shortened its retention. */
@@ -93,13 +93,13 @@ public final class ReserveChecker {
         topic(name)
                 .queues
                 .computeIfAbsent(queue, any -> new ArrayList<>())
-                .add(new Stored(id, name, queue, offset, entryBytes, nowMillis));
+                .add(new MessageRecord(id, name, queue, offset, entryBytes, nowMillis));
     }
 
     /** The messages below the offset are deleted. */
-    void deleted(long now, String name, int queue, long offset) {
+    void onDeleted(long now, String name, int queue, long offset) {
         Topic topic = topic(name);
-        for (Stored message : topic.queues.getOrDefault(queue, List.of())) {
+        for (MessageRecord message : topic.queues.getOrDefault(queue, List.of())) {
             if (message.offset < offset && topic.deletedMillis.putIfAbsent(message, now) == null) {
                 requireUnprotected(now, message, "is deleted unread");
             }
@@ -113,13 +113,13 @@ public final class ReserveChecker {
                 .forEach(message -> requireUnprotected(now, message, "is dead-lettered before a deletion"));
     }
 
-    private void requireUnprotected(long now, Stored message, String what) {
+    private void requireUnprotected(long now, MessageRecord message, String what) {
         long since = now - MEASUREMENT_AGE_MILLIS;
         if (now > exemptUntilMillis
                 && !exemptTopics.contains(message.topic)
-                && now - message.sinceMillis < retentionMillis - MEASUREMENT_AGE_MILLIS
+                && now - message.storedAtMillis < retentionMillis - MEASUREMENT_AGE_MILLIS
                 && consumption.isSurelyUnread(message, since)
-                && fitsItsShare(topic(message.topic), since)) {
+                && backlogFitsPoolShare(topic(message.topic), since)) {
             throw new RuleViolation(
                     Rule.PROTECTED,
                     message.id,
@@ -129,7 +129,7 @@ public final class ReserveChecker {
         }
     }
 
-    private boolean fitsItsShare(Topic topic, long since) {
+    private boolean backlogFitsPoolShare(Topic topic, long since) {
         if (topic.rejectsWhenFull) {
             return true;
         }
@@ -142,7 +142,7 @@ public final class ReserveChecker {
     }
 
     private long excessBytesMax(Topic topic, long since) {
-        return topic.isFlood ? poolBytes : Math.max(0, unreadBytesMax(topic, since) - topic.reserveBytes);
+        return topic.isFloodTopic ? poolBytes : Math.max(0, unreadBytesMax(topic, since) - topic.reserveBytes);
     }
 
     /** Returns an upper bound for the unread bytes at any moment since the given time. */
@@ -151,7 +151,7 @@ public final class ReserveChecker {
                 .flatMap(queue -> queue.stream()
                         .dropWhile(message -> topic.deletedMillis.getOrDefault(message, Long.MAX_VALUE) < since
                                 || consumption.isSurelyRead(message, since)))
-                .mapToLong(Stored::entryBytes)
+                .mapToLong(MessageRecord::entryBytes)
                 .sum();
     }
 
@@ -166,7 +166,7 @@ public final class ReserveChecker {
         boolean fillsReserve = topic.rejectsWhenFull
                 && unreadBytesMax(topic, now - MEASUREMENT_AGE_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX
                         >= topic.reserveBytes;
-        if (!fillsReserve && topics.values().stream().anyMatch(each -> each.isFlood)) {
+        if (!fillsReserve && topics.values().stream().anyMatch(each -> each.isFloodTopic)) {
             throw new RuleViolation(Rule.NOT_BLOCKED, "", "a send to " + name + " is rejected: " + reason);
         }
     }
@@ -180,7 +180,7 @@ public final class ReserveChecker {
         Topic topic = topic(name);
         List<String> retained = topic.queues.getOrDefault(queue, List.of()).stream()
                 .filter(message -> !topic.deletedMillis.containsKey(message))
-                .map(Stored::id)
+                .map(MessageRecord::id)
                 .toList();
         if (!retained.equals(ids)) {
             throw new RuleViolation(

@@ -38,8 +38,8 @@ class RulesTest {
                 checker.onStored("m1", 0);
             }),
             Map.entry(Rule.FULL_SPEED, checker -> {
-                checker.waitsIfAllFail("g");
-                consumer(checker, "C1");
+                checker.enableBackoff("g");
+                startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
                 sendAndStore(checker, "m2", "", 1);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
@@ -53,14 +53,14 @@ class RulesTest {
                 checker.onOutputStored("g", "m1");
             }),
             Map.entry(Rule.LOST_RESPONSE, checker -> {
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
                 checker.onResponseSent("C1", Map.of("m1", "h1"), 30_000);
                 checker.atTime(41_000).onPolled("C1", "t", 31_000, 41_000);
             }),
             Map.entry(Rule.LATE_ACK, checker -> {
-                consumer(checker, "C1");
-                checker.mayAcknowledgeLate("C1");
+                startConsumer(checker, "C1");
+                checker.allowLateAcks("C1");
                 sendAndStore(checker, "m1", "", 0);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 31_000);
                 checker.atTime(60_000).onAckSent("C1", "m1", "h1");
@@ -68,7 +68,7 @@ class RulesTest {
             }),
             Map.entry(Rule.COUNTED, checker -> {
                 var nothing = List.of(new DeletionChecker.Counts(0, Map.of("g", Map.of(0, 0L))));
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
                 checker.atTime(2_000).onDeletionCounts("t", nothing);
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
@@ -77,7 +77,7 @@ class RulesTest {
             Map.entry(Rule.UNDELETED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
                 checker.onTopicDeleted("t");
-                checker.onUndeleted("t", Map.of(0, 0L));
+                checker.onTopicUndeleted("t", Map.of(0, 0L));
             }),
             Map.entry(Rule.SHORTENED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -114,17 +114,17 @@ class RulesTest {
             }),
             Map.entry(Rule.ENDED, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
-                checker.onEndRequested("m1", false);
+                checker.onTransactionEndRequested("m1", false);
                 checker.onTransactionEnded("m1", false, false);
             }),
             Map.entry(Rule.STATUS_CHECK, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
                 checker.onStored("m1", 0);
-                checker.livenessViolation().ifPresent(RulesTest::raise);
+                checker.livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
             Map.entry(Rule.BACKOFF, checker -> {
-                checker.waitsIfAllFail("g");
-                consumer(checker, "C1");
+                checker.enableBackoff("g");
+                startConsumer(checker, "C1");
                 for (int i = 0; i < 5; i++) {
                     sendAndStore(checker, "m" + i, "", i);
                     checker.checkDeliveryAttempt("C1", "m" + i, 1);
@@ -135,49 +135,49 @@ class RulesTest {
             }),
             Map.entry(Rule.NO_REDELIVERY, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                consumer(checker, "C1");
-                consumer(checker, "C2");
+                startConsumer(checker, "C1");
+                startConsumer(checker, "C2");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.atTime(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
             }),
             Map.entry(Rule.AT_LEAST_ONCE, checker -> {
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
-                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::raise);
+                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
             Map.entry(Rule.ACKNOWLEDGED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.onAckSent("C1", "m1", "h1");
                 checker.onAcked("C1", "m1", "h1", false);
             }),
             Map.entry(Rule.FIFO_ORDER, checker -> {
-                checker.topic("t", true);
+                checker.addTopic("t", true);
                 sendAndStore(checker, "m1", "k", 0);
                 sendAndStore(checker, "m2", "k", 1);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
                 checker.atTime(3_000).livenessViolation();
             }),
             Map.entry(Rule.FIFO_PROGRESS, checker -> {
-                checker.topic("t", true);
-                consumer(checker, "C1");
+                checker.addTopic("t", true);
+                startConsumer(checker, "C1");
                 sendAndStore(checker, "m1", "k", 0);
                 sendAndStore(checker, "m2", "l", 1);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 600_000);
-                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::raise);
+                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::throwViolation);
             }),
             Map.entry(Rule.MAX_ATTEMPTS, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.onNack("C1", "m1", "h1");
                 checker.onDeadLettered("g", "m1", false);
             }),
             Map.entry(Rule.DLQ_ONCE, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onFailure("C1", "m1");
                 checker.onFailure("C1", "m1");
                 checker.onDeadLettered("g", "m1", false);
@@ -190,15 +190,15 @@ class RulesTest {
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.START_POSITION, checker -> {
-                checker.group("g", 2, true);
+                checker.addGroup("g", 2, true);
                 sendAndStore(checker, "m1", "", 0);
                 checker.atTime(5_000);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onDelivered("C1", 5_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.OFFSET_RESET, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onSeekStarted("g", "t");
                 checker.onSeekApplied("g", "t", Map.of(0, 1L));
                 checker.atTime(9_000);
@@ -206,7 +206,7 @@ class RulesTest {
             }),
             Map.entry(Rule.PAUSED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
-                consumer(checker, "C1");
+                startConsumer(checker, "C1");
                 checker.onPaused("g", true);
                 checker.atTime(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
@@ -244,26 +244,26 @@ class RulesTest {
 
     /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
     private static void storeDuringFlood(HistoryChecker checker, long entryBytes) {
-        checker.reserves().setPool(10_000, Long.MAX_VALUE);
+        checker.reserves().configureReservePool(10_000, Long.MAX_VALUE);
         checker.reserves().isFlood("flood");
         sendAndStore(checker, "m1", "", 0);
         checker.reserves().onStored("m1", "t", 0, 0, entryBytes, 1_000);
     }
 
-    private static void consumer(HistoryChecker checker, String name) {
+    private static void startConsumer(HistoryChecker checker, String name) {
         checker.onConsumerStarted(name, "g", Map.of("t", Set.of()), "");
         checker.onPollStarted(name, "t");
         checker.onFirstResponse(name, "t");
     }
 
-    private static void raise(RuleViolation violation) {
+    private static void throwViolation(RuleViolation violation) {
         throw violation;
     }
 
     private static HistoryChecker checker() {
         HistoryChecker checker = new HistoryChecker().atTime(1_000);
-        checker.topic("t", false);
-        checker.group("g", 2, false);
+        checker.addTopic("t", false);
+        checker.addGroup("g", 2, false);
         return checker;
     }
 
@@ -298,7 +298,7 @@ class RulesTest {
     void deliveriesMayNotExceedTheGroupsAttemptLimit() {
         HistoryChecker checker = checker();
         sendAndStore(checker, "m1", "", 0);
-        consumer(checker, "C1");
+        startConsumer(checker, "C1");
         checker.checkDeliveryAttempt("C1", "m1", 2);
 
         RuleViolation broken =
@@ -311,10 +311,10 @@ class RulesTest {
     void messageBeingDeletedMayBeOvertaken() {
         assertThatCode(() -> {
                     HistoryChecker checker = checker();
-                    checker.topic("t", true);
+                    checker.addTopic("t", true);
                     sendAndStore(checker, "m1", "k", 0);
                     sendAndStore(checker, "m2", "k", 1);
-                    consumer(checker, "C1");
+                    startConsumer(checker, "C1");
                     checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
                     checker.atTime(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
                     checker.atTime(3_000).livenessViolation();
@@ -323,7 +323,7 @@ class RulesTest {
     }
 
     @Test
-    void topicThatMayExceedItsShareMayLoseUnreadMessages() {
+    void topicThatMayExceedItsReservePoolShareMayLoseUnreadMessages() {
         HistoryChecker checker = checker();
         storeDuringFlood(checker, 501);
 
@@ -335,11 +335,11 @@ class RulesTest {
         for (boolean hasSlowGroup : List.of(false, true)) {
             HistoryChecker checker = checker();
             storeDuringFlood(checker, 500);
-            consumer(checker, "C1");
+            startConsumer(checker, "C1");
             checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
             checker.onAckSent("C1", "m1", "h1");
             if (hasSlowGroup) {
-                checker.group("slow", 2, false);
+                checker.addGroup("slow", 2, false);
                 checker.onConsumerStarted("C2", "slow", Map.of("t", Set.of()), "");
                 checker.onFirstResponse("C2", "t");
             }
@@ -354,8 +354,8 @@ class RulesTest {
     @Test
     void validHistoryViolatesNoRule() {
         HistoryChecker checker = checker();
-        checker.topic("t", true);
-        consumer(checker, "C1");
+        checker.addTopic("t", true);
+        startConsumer(checker, "C1");
         sendAndStore(checker, "m1", "k", 0);
         sendAndStore(checker, "m2", "k", 1);
         checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);

@@ -13,13 +13,13 @@ import java.util.function.Predicate;
 final class SendChecker {
 
     /** A commit can be repeated for 10 minutes. The margin covers the time until its first response. */
-    private static final long COMMIT_REMEMBERED_MILLIS = 590_000;
+    private static final long COMMIT_RETRY_WINDOW_MILLIS = 590_000;
 
     /** The tolerated clock skew: docs/operate/troubleshooting.md#a-clock-is-wrong. */
     private static final long CLOCK_SKEW_MILLIS = 5_000;
 
     /** The position of a message, as reported by the first replica that applied it. */
-    record Position(String topic, int queue, long offset, long sinceMillis) {
+    record Position(String topic, int queue, long offset, long enqueuedMillis) {
         String queueName() {
             return topic + "/" + queue;
         }
@@ -46,28 +46,28 @@ final class SendChecker {
         /** The position in the producer's response. A redrive changes only {@link #position}. */
         Optional<Position> firstPosition = Optional.empty();
 
-        RequestState commit = RequestState.NONE;
+        RequestState commitState = RequestState.NONE;
         /** The time at which a commit was first granted. */
         long committedMillis;
 
-        RequestState rollback = RequestState.NONE;
-        RequestState recall = RequestState.NONE;
+        RequestState rollbackState = RequestState.NONE;
+        RequestState recallState = RequestState.NONE;
 
         SendRecord(SentMessage sent, Map<String, Long> earlierOffsetsByQueue) {
             this.sent = sent;
             this.earlierOffsetsByQueue = earlierOffsetsByQueue;
         }
 
-        boolean isAt(Predicate<Position> condition) {
+        boolean positionMatches(Predicate<Position> condition) {
             return position.filter(condition).isPresent();
         }
 
         boolean isTransactionOpen() {
-            return sent.half() && commit == RequestState.NONE && rollback == RequestState.NONE;
+            return sent.isHalfMessage() && commitState == RequestState.NONE && rollbackState == RequestState.NONE;
         }
 
         boolean isPending() {
-            return sent.half() || sent.dueMillis() > 0;
+            return sent.isHalfMessage() || sent.dueMillis() > 0;
         }
     }
 
@@ -158,15 +158,16 @@ final class SendChecker {
             throw new RuleViolation(
                     Rule.NOT_EARLY, id, id + " is delivered " + (send.sent.dueMillis() - now) + " ms before its time");
         }
-        if (send.recall == RequestState.GRANTED) {
+        if (send.recallState == RequestState.GRANTED) {
             throw new RuleViolation(Rule.DELIVERED_LATER, id, id + " was recalled and is delivered");
         }
-        if (send.sent.half() && (send.commit == RequestState.NONE || send.rollback == RequestState.GRANTED)) {
+        if (send.sent.isHalfMessage()
+                && (send.commitState == RequestState.NONE || send.rollbackState == RequestState.GRANTED)) {
             throw new RuleViolation(
                     Rule.COMMITTED,
                     id,
                     id + " is delivered, but its transaction was "
-                            + (send.commit == RequestState.NONE ? "never committed" : "rolled back"));
+                            + (send.commitState == RequestState.NONE ? "never committed" : "rolled back"));
         }
         Long before = send.earlierOffsetsByQueue.get(at.queueName());
         if (before != null && before > offset && !send.isPending()) {
@@ -193,8 +194,8 @@ final class SendChecker {
     /** @param begin the first retained offset of the queue */
     void onPulled(String reader, String queueName, long from, List<String> ids, long next, long begin) {
         List<String> there = records.values().stream()
-                .filter(send ->
-                        send.isAt(at -> at.queueName().equals(queueName) && at.offset() >= from && at.offset() < next))
+                .filter(send -> send.positionMatches(
+                        at -> at.queueName().equals(queueName) && at.offset() >= from && at.offset() < next))
                 .sorted(Comparator.comparingLong(
                         send -> send.position.orElseThrow().offset()))
                 .filter(send -> ids.contains(send.sent.id())
@@ -210,24 +211,24 @@ final class SendChecker {
         }
     }
 
-    void onEndRequested(String id, boolean commit) {
+    void onTransactionEndRequested(String id, boolean commit) {
         SendRecord send = recordOf(id);
-        if (commit && send.commit == RequestState.NONE) {
-            send.commit = RequestState.ASKED;
-        } else if (!commit && send.rollback == RequestState.NONE) {
-            send.rollback = RequestState.ASKED;
+        if (commit && send.commitState == RequestState.NONE) {
+            send.commitState = RequestState.ASKED;
+        } else if (!commit && send.rollbackState == RequestState.NONE) {
+            send.rollbackState = RequestState.ASKED;
         }
     }
 
     /** @param granted false if the broker responds that the transaction has the opposite outcome */
     void onTransactionEnded(long now, String id, boolean commit, boolean granted) {
         SendRecord send = recordOf(id);
-        if (commit && send.commit != RequestState.GRANTED) {
+        if (commit && send.commitState != RequestState.GRANTED) {
             send.committedMillis = now;
-        } else if (commit && !granted && now - send.committedMillis > COMMIT_REMEMBERED_MILLIS) {
+        } else if (commit && !granted && now - send.committedMillis > COMMIT_RETRY_WINDOW_MILLIS) {
             return;
         }
-        RequestState other = commit ? send.rollback : send.commit;
+        RequestState other = commit ? send.rollbackState : send.commitState;
         if (granted && other == RequestState.GRANTED) {
             throw new RuleViolation(Rule.ENDED, id, id + " is reported as both committed and rolled back");
         }
@@ -236,9 +237,9 @@ final class SendChecker {
                     Rule.ENDED, id, "the " + (commit ? "commit" : "rollback") + " of " + id + " is wrongly rejected");
         }
         if (commit) {
-            send.commit = granted ? RequestState.GRANTED : RequestState.DENIED;
+            send.commitState = granted ? RequestState.GRANTED : RequestState.DENIED;
         } else {
-            send.rollback = granted ? RequestState.GRANTED : RequestState.DENIED;
+            send.rollbackState = granted ? RequestState.GRANTED : RequestState.DENIED;
         }
         if (!commit && granted && send.position.isPresent()) {
             throw new RuleViolation(Rule.COMMITTED, id, id + " was rolled back but is in its queue");
@@ -246,7 +247,7 @@ final class SendChecker {
     }
 
     void onRecallRequested(String id) {
-        recordOf(id).recall = RequestState.ASKED;
+        recordOf(id).recallState = RequestState.ASKED;
     }
 
     /** @param granted false if it was delivered already */
@@ -258,7 +259,7 @@ final class SendChecker {
                     id,
                     id + (granted ? " is delivered and recalled" : " is reported as delivered before it is due"));
         }
-        send.recall = granted ? RequestState.GRANTED : RequestState.DENIED;
+        send.recallState = granted ? RequestState.GRANTED : RequestState.DENIED;
     }
 
     /** Call it when all faults are over and all pending work has had time to finish. */
@@ -272,12 +273,12 @@ final class SendChecker {
             }
             boolean must = send.stored
                     && send.position.isEmpty()
-                    && (send.sent.half()
-                            ? send.commit == RequestState.GRANTED
-                            : send.recall == RequestState.NONE || send.recall == RequestState.DENIED);
+                    && (send.sent.isHalfMessage()
+                            ? send.commitState == RequestState.GRANTED
+                            : send.recallState == RequestState.NONE || send.recallState == RequestState.DENIED);
             if (must) {
                 throw new RuleViolation(
-                        send.sent.half() ? Rule.ENDED : send.isPending() ? Rule.DELIVERED_LATER : Rule.DURABLE,
+                        send.sent.isHalfMessage() ? Rule.ENDED : send.isPending() ? Rule.DELIVERED_LATER : Rule.DURABLE,
                         send.sent.id(),
                         send.sent.id() + " was acknowledged but is in no queue");
             }

@@ -6,7 +6,13 @@ package io.argosy.broker.simulation.checker;
  * @param messageGroup empty without one
  * @param tag empty without one
  * @param dueMillis when it may be delivered; 0 for at once
- * @param half it is sent within a transaction
+ * @param isHalfMessage it is sent within a transaction
  */
 public record SentMessage(
-        String id, String producer, String topic, String messageGroup, String tag, long dueMillis, boolean half) {}
+        String id,
+        String producer,
+        String topic,
+        String messageGroup,
+        String tag,
+        long dueMillis,
+        boolean isHalfMessage) {}

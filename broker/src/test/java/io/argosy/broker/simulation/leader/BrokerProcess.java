@@ -48,9 +48,9 @@ import java.util.concurrent.Executor;
 /** One broker process until it exits: the production state and leader layers, in virtual time. */
 final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
-    private static final long REACTION_NANOS = 100_000;
-    private static final long HOUSEKEEPING_NANOS = 500 * VirtualTime.MILLI;
-    private static final long REPORT_NANOS = VirtualTime.SECOND;
+    private static final long SCHEDULING_JITTER_NANOS = 100_000;
+    private static final long HOUSEKEEPING_INTERVAL_NANOS = 500 * VirtualTime.MILLI;
+    private static final long CLIENT_REPORT_INTERVAL_NANOS = VirtualTime.SECOND;
     private static final int SEGMENT_BYTES = 4 << 10;
     /** The size of a {@link ReplicaLog}'s file that holds messages of a {@link FloodProducer}. */
     private static final int FLOOD_SEGMENT_BYTES = 17 << 10;
@@ -69,9 +69,9 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private boolean alive = true;
     private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
     /** The transaction checks that this replica has delivered since its last report. */
-    private List<Long> checkedTickets = List.of();
+    private List<Long> checkedTransactionTickets = List.of();
 
-    private LeadershipView.View lastReportView = LeadershipView.View.NONE;
+    private LeadershipView.View leadershipAtLastReport = LeadershipView.View.NONE;
 
     BrokerProcess(
             BrokerSimulation simulation,
@@ -86,7 +86,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         this.log = new ReplicaLog(simulation.group(), this, random.split());
         this.state = ReplicatedState.of(store);
         this.clock = new MajorityWallClock(machine, this::nanoTime);
-        clock.recordPastTime(state.machine().entryTimeMillis());
+        clock.recordLastKnownTime(state.machine().entryTimeMillis());
         this.leader = new LeaderWiring(
                 new LeaderWiring.Dependencies(
                         "g1",
@@ -107,7 +107,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         new LeaderMemoryBudget(64 << 20),
                         TopicAutoCreateGuard.NONE,
-                        noLevelHold(),
+                        unpinnedFeatureLevel(),
                         simulation.backup().environmentOf(this),
                         clock,
                         clock::isComparedWithPeers,
@@ -117,7 +117,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         log.start(state.machine(), firstIndex);
     }
 
-    private static FeatureLevelHold noLevelHold() {
+    private static FeatureLevelHold unpinnedFeatureLevel() {
         try {
             return FeatureLevelHold.open(Path.of("/no/such/folder"));
         } catch (IOException e) {
@@ -127,22 +127,23 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     void start() {
         state.queues()
-                .onAdvance(
-                        (topicId, queueId, end) -> simulation.offsetObserver().onAdvance(this, topicId, queueId, end));
+                .addAppendListener((topicId, queueId, end) ->
+                        simulation.offsetObserver().onEndOffsetAdvanced(this, topicId, queueId, end));
         leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
-        leader.leadership().onChange(() -> run(0, () -> simulation.connections().onLeadershipChanged(this)));
+        leader.leadership()
+                .onChange(() -> runAfter(0, () -> simulation.connections().onLeadershipChanged(this)));
         if (simulation.script().hasFlood()) {
             // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
             state.machine().onApplied(entries -> {
                 if (leader.retention().isCheckDueAfter(entries)) {
-                    run(random.nextLong(REACTION_NANOS), this::checkRetention);
+                    runAfter(random.nextLong(SCHEDULING_JITTER_NANOS), this::checkRetention);
                 }
             });
         }
-        run(random.nextLong(HOUSEKEEPING_NANOS), this::runHousekeeping);
-        run(random.nextLong(REPORT_NANOS), this::report);
-        run(random.nextLong(REPORT_NANOS), this::sendTransactionChecks);
-        run(0, this::compareClocks);
+        runAfter(random.nextLong(HOUSEKEEPING_INTERVAL_NANOS), this::runHousekeeping);
+        runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
+        runAfter(random.nextLong(CLIENT_REPORT_INTERVAL_NANOS), this::sendTransactionChecks);
+        runAfter(0, this::compareClocks);
     }
 
     /** As replicas ask each other for their time. */
@@ -155,7 +156,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
             }
         }
-        run(simulation.pauseNanos(VirtualTime.SECOND), this::compareClocks);
+        runAfter(simulation.periodicTaskIntervalNanos(VirtualTime.SECOND), this::compareClocks);
     }
 
     void terminate() {
@@ -191,11 +192,11 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         return leader;
     }
 
-    LeadershipView.View view() {
+    LeadershipView.View leadershipView() {
         return leader.leadership().view();
     }
 
-    LeaderRpcHandler call(String method) {
+    LeaderRpcHandler handlerFor(String method) {
         if (method.equals(MultiQueueSend.METHOD)) {
             return MultiQueueSend.handlerAt(leader);
         }
@@ -214,8 +215,8 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         if (random.nextInt(6) == 0 || leader.retention().isShortOfSpace()) {
             checkRetention();
         }
-        leader.runChecks(peer -> CompletableFuture.completedFuture(simulation.levelKnownTo(peer)));
-        run(simulation.pauseNanos(HOUSEKEEPING_NANOS), this::runHousekeeping);
+        leader.runChecks(peer -> CompletableFuture.completedFuture(simulation.featureLevelSupportedBy(peer)));
+        runAfter(simulation.periodicTaskIntervalNanos(HOUSEKEEPING_INTERVAL_NANOS), this::runHousekeeping);
     }
 
     private void checkRetention() {
@@ -224,26 +225,26 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     }
 
     /** As replicas tell the leader of their clients. */
-    private void report() {
+    private void reportClientsToLeader() {
         leader.clients().expire();
-        LeadershipView.View view = view();
+        LeadershipView.View view = leadershipView();
         Optional<ReplicaId> leader = view.leader().filter(id -> !view.isLeader());
         if (leader.isPresent()) {
-            boolean everything = !view.equals(lastReportView);
-            var report = this.leader.clients().report(everything);
+            boolean everything = !view.equals(leadershipAtLastReport);
+            var report = this.leader.clients().buildReport(everything);
             Optional<BrokerProcess> to = simulation.reachableProcess(machine, leader.get());
-            lastReportView = to.isPresent() ? view : LeadershipView.View.NONE;
-            to.ifPresent(process -> process.run(
+            leadershipAtLastReport = to.isPresent() ? view : LeadershipView.View.NONE;
+            to.ifPresent(process -> process.runAfter(
                     simulation.group().networkDelayNanos(),
                     () -> process.leader.clients().merge(report)));
         }
-        run(simulation.pauseNanos(REPORT_NANOS), this::report);
+        runAfter(simulation.periodicTaskIntervalNanos(CLIENT_REPORT_INTERVAL_NANOS), this::reportClientsToLeader);
     }
 
     /** Fetches the transaction checks for the producers that are connected here, as production does. */
     private void sendTransactionChecks() {
-        run(simulation.pauseNanos(REPORT_NANOS), this::sendTransactionChecks);
-        LeadershipView.View view = view();
+        runAfter(simulation.periodicTaskIntervalNanos(CLIENT_REPORT_INTERVAL_NANOS), this::sendTransactionChecks);
+        LeadershipView.View view = leadershipView();
         Optional<BrokerProcess> leader = view.isLeader()
                 ? Optional.of(this)
                 : view.leader().flatMap(id -> simulation.reachableProcess(machine, id));
@@ -255,18 +256,18 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 .setTellsAsked(true)
                 .addAllProducerTopics(
                         state.topics().all().stream().map(TopicView::name).toList())
-                .addAllAsked(checkedTickets)
+                .addAllAsked(checkedTransactionTickets)
                 .build();
-        checkedTickets = List.of();
+        checkedTransactionTickets = List.of();
         leader.get()
-                .run(
+                .runAfter(
                         simulation.group().networkDelayNanos(),
                         () -> leader.get()
                                 .checkSource
                                 .nextChecks(
                                         report,
-                                        due -> run(simulation.group().networkDelayNanos(), () -> {
-                                            checkedTickets = due.stream()
+                                        due -> runAfter(simulation.group().networkDelayNanos(), () -> {
+                                            checkedTransactionTickets = due.stream()
                                                     .map(ProducerQuestion::getNumber)
                                                     .toList();
                                             due.forEach(question -> simulation.checkTransaction(
@@ -277,7 +278,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     // ---- time
 
     /** Runs the action as this process would: later if it is stopped, never if it has died by then. */
-    void run(long delayNanos, Runnable action) {
+    void runAfter(long delayNanos, Runnable action) {
         simulation.time().schedule(delayNanos, () -> runOrDefer(action));
     }
 
@@ -317,7 +318,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     @Override
     public Handle schedule(long delayNanos, Runnable action) {
         boolean[] cancelled = {false};
-        run(delayNanos, () -> {
+        runAfter(delayNanos, () -> {
             if (!cancelled[0]) {
                 action.run();
             }
@@ -335,12 +336,12 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         return new ScheduledTaskThread() {
             @Override
             public void execute(Runnable task) {
-                after(0, task);
+                scheduleAfter(0, task);
             }
 
             @Override
-            public Runnable after(long millis, Runnable task) {
-                return schedule(millis * VirtualTime.MILLI + random.nextLong(REACTION_NANOS), task)::cancel;
+            public Runnable scheduleAfter(long millis, Runnable task) {
+                return schedule(millis * VirtualTime.MILLI + random.nextLong(SCHEDULING_JITTER_NANOS), task)::cancel;
             }
 
             @Override
@@ -350,21 +351,21 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     @Override
     public Executor workers() {
-        return task -> run(random.nextLong(5 * REACTION_NANOS), task);
+        return task -> runAfter(random.nextLong(5 * SCHEDULING_JITTER_NANOS), task);
     }
 
     /** As the thread of production: tasks, then alarms, then the end of the turn. */
     private final class VirtualLoop implements EventLoop {
 
-        private record Alarm(long nanoTime, long number, Runnable task) {}
+        private record ScheduledTask(long nanoTime, long sequence, Runnable task) {}
 
         private final Deque<Runnable> tasks = new ArrayDeque<>();
-        private final TreeSet<Alarm> alarms =
-                new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
+        private final TreeSet<ScheduledTask> alarms = new TreeSet<>(
+                Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::sequence));
         private Runnable onIterationEnd = () -> {};
         private long nextSequence;
         private boolean started;
-        private long nextTurnNanos = Long.MAX_VALUE;
+        private long nextIterationNanos = Long.MAX_VALUE;
 
         @Override
         public void start() {
@@ -388,23 +389,23 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         @Override
         public void execute(Runnable task) {
             tasks.addLast(task);
-            scheduleIteration(nanoTime() + random.nextLong(REACTION_NANOS));
+            scheduleIteration(nanoTime() + random.nextLong(SCHEDULING_JITTER_NANOS));
         }
 
         @Override
         public EventLoop.Timer scheduleAt(long atNanos, Runnable task) {
-            Alarm alarm = new Alarm(atNanos, nextSequence++, task);
+            ScheduledTask alarm = new ScheduledTask(atNanos, nextSequence++, task);
             alarms.add(alarm);
             scheduleIteration(atNanos);
             return () -> alarms.remove(alarm);
         }
 
         private void scheduleIteration(long atNanos) {
-            if (started && atNanos < nextTurnNanos) {
-                nextTurnNanos = atNanos;
-                run(atNanos - nanoTime(), () -> {
-                    if (nextTurnNanos == atNanos) {
-                        nextTurnNanos = Long.MAX_VALUE;
+            if (started && atNanos < nextIterationNanos) {
+                nextIterationNanos = atNanos;
+                runAfter(atNanos - nanoTime(), () -> {
+                    if (nextIterationNanos == atNanos) {
+                        nextIterationNanos = Long.MAX_VALUE;
                         runTasks();
                     }
                 });

@@ -72,7 +72,7 @@ final class BrokerSimulation {
     /** Periodic tasks run less often in a longer gap between steps, so that histories can span days. */
     private static final long IDLE_GAP_NANOS = 1_000 * VirtualTime.SECOND;
 
-    private static final long AT_NIGHT_NANOS = 30 * VirtualTime.SECOND;
+    private static final long IDLE_TASK_INTERVAL_NANOS = 30 * VirtualTime.SECOND;
 
     /** For everything that must happen in the end: clients that are found to be gone take longest. */
     private static final long TIMEOUT_MILLIS = 900_000;
@@ -91,11 +91,11 @@ final class BrokerSimulation {
     /** The disk on which replicas exchange snapshots. It is never made to fail. */
     private final Disk snapshotDisk = new FaultyDisk(new SplittableRandom(0));
 
-    private Optional<SplittableRandom> savingFault = Optional.empty();
+    private Optional<SplittableRandom> messageSaveFaultRandom = Optional.empty();
     private boolean allConsumersFail;
 
     /** A topic is deleted, and will come back. */
-    private boolean deleted;
+    private boolean hasSoftDeletedTopic;
 
     /** A consumer as its users know it: a program that is started again and again. */
     private static final class ConsumerSlot {
@@ -127,7 +127,7 @@ final class BrokerSimulation {
         this.script = script;
         this.backup = new SimulatedBackup(this, script.seed());
         this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
-        this.group = new GroupLog(time, this::pauseNanos, random.split());
+        this.group = new GroupLog(time, this::periodicTaskIntervalNanos, random.split());
         for (int i = 1; i <= REPLICAS; i++) {
             group.addMachine(new Machine(this, i, random.split()));
         }
@@ -148,7 +148,7 @@ final class BrokerSimulation {
         group.machines().forEach(Machine::start);
         group.start();
         runUntilLeaderElected();
-        prepare();
+        setUpCluster();
         producers.values().forEach(Producer::start);
         checkOffsets();
         long begin = time.nanos();
@@ -157,7 +157,7 @@ final class BrokerSimulation {
             time.schedule(
                     step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.randomOf(step)));
         }
-        time.runUntil(begin + script.lengthMillis() * VirtualTime.MILLI);
+        time.runUntil(begin + script.durationMillis() * VirtualTime.MILLI);
         healAndConverge();
     }
 
@@ -167,7 +167,7 @@ final class BrokerSimulation {
         }
     }
 
-    private void prepare() {
+    private void setUpCluster() {
         // A consumer group's default acknowledgement timeout depends on the level at its creation.
         while (leader().filter(
                         process -> process.state().features().current() == Script.initialFeatureLevel(script.seed()))
@@ -176,9 +176,9 @@ final class BrokerSimulation {
         }
         int[] open = {0};
         for (GroupPlan plan : script.groups()) {
-            checker().group(plan.name(), plan.attempts(), plan.startsAtLatest());
+            checker().addGroup(plan.name(), plan.attemptsMax(), plan.startsAtLatest());
             if (plan.backsOff()) {
-                checker().waitsIfAllFail(plan.name());
+                checker().enableBackoff(plan.name());
             }
             open[0]++;
             commitWithRetry(
@@ -186,7 +186,7 @@ final class BrokerSimulation {
                             now,
                             plan.name(),
                             new ConsumerGroupSettings(
-                                            Optional.of(plan.attempts()),
+                                            Optional.of(plan.attemptsMax()),
                                             Optional.of(List.of(Duration.ofSeconds(1))),
                                             Optional.of(
                                                     plan.startsAtLatest()
@@ -209,10 +209,11 @@ final class BrokerSimulation {
         if (Script.initialFeatureLevel(script.seed()) >= Feature.RESERVES.level()) {
             checker()
                     .reserves()
-                    .setPool(script.logBytesMax(), script.retention().toMillis());
+                    .configureReservePool(
+                            script.logBytesMax(), script.retention().toMillis());
         }
         for (TopicPlan plan : topics) {
-            checker().topic(plan.name(), plan.inOrder());
+            checker().addTopic(plan.name(), plan.fifo());
             if (plan.reserveBytes() > 0) {
                 checker()
                         .recordEvent(plan.name() + " has a reserve of " + plan.reserveBytes()
@@ -225,10 +226,10 @@ final class BrokerSimulation {
                         now -> new CreateTopic(
                                 now,
                                 plan.name(),
-                                plan.queues(),
+                                plan.queueCount(),
                                 script.retention(),
                                 plan.rejectsWhenFull() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
-                                plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL,
+                                plan.fifo() ? TopicType.FIFO : TopicType.NORMAL,
                                 0,
                                 Optional.of(plan.reserveBytes())
                                         .filter(bytes -> bytes > 0)
@@ -243,25 +244,25 @@ final class BrokerSimulation {
 
     private void checkOffsets() {
         offsetObserver.checkDeletions();
-        time.schedule(pauseNanos(100 * VirtualTime.MILLI), this::checkOffsets);
+        time.schedule(periodicTaskIntervalNanos(100 * VirtualTime.MILLI), this::checkOffsets);
     }
 
     /** Returns the current interval of a periodic task. */
-    long pauseNanos(long usualNanos) {
-        if (script.lengthMillis() * VirtualTime.MILLI < IDLE_GAP_NANOS) {
+    long periodicTaskIntervalNanos(long usualNanos) {
+        if (script.durationMillis() * VirtualTime.MILLI < IDLE_GAP_NANOS) {
             return usualNanos;
         }
         Long before = stepTimesNanos.floor(time.nanos() - IDLE_GAP_NANOS / 2);
         Long next = stepTimesNanos.higher(time.nanos() - IDLE_GAP_NANOS / 2);
         boolean night = before != null && next != null && next > time.nanos() + IDLE_GAP_NANOS / 2;
-        return night ? Math.max(usualNanos, AT_NIGHT_NANOS) : usualNanos;
+        return night ? Math.max(usualNanos, IDLE_TASK_INTERVAL_NANOS) : usualNanos;
     }
 
     /** Faults are over and everybody is back: now all must happen that was promised. */
     private void healAndConverge() {
         checker().recordEvent("all faults are over, and all clients are there");
         allConsumersFail = false;
-        savingFault = Optional.empty();
+        messageSaveFaultRandom = Optional.empty();
         group.machines().forEach(machine -> {
             machine.heal();
             machine.start();
@@ -273,8 +274,8 @@ final class BrokerSimulation {
             time.runUntil(time.nanos() + 2 * VirtualTime.SECOND);
             unfinished = checker().livenessViolation();
             // Each message that ends its consumers takes minutes to become a dead letter, and none does twice.
-            calmMillis = Math.max(calmMillis, checker.lastAwaitedMillis());
-        } while ((unfinished.isPresent() || deleted) && time.millis() < calmMillis + TIMEOUT_MILLIS);
+            calmMillis = Math.max(calmMillis, checker.lastDeadLetterOrExpiryMillis());
+        } while ((unfinished.isPresent() || hasSoftDeletedTopic) && time.millis() < calmMillis + TIMEOUT_MILLIS);
         if (unfinished.isPresent()) {
             throw unfinished.get();
         }
@@ -332,7 +333,7 @@ final class BrokerSimulation {
                 .flatMap(Machine::process);
     }
 
-    int levelKnownTo(ReplicaId peer) {
+    int featureLevelSupportedBy(ReplicaId peer) {
         return reachableProcess(group.machines().get(0), peer).isPresent()
                 ? Script.initialFeatureLevel(script.seed())
                 : 0;
@@ -342,7 +343,7 @@ final class BrokerSimulation {
     Optional<BrokerProcess> leader() {
         return group.machines().stream()
                 .flatMap(machine -> machine.process().stream())
-                .filter(process -> process.view().isLeader() && group.isLeader(process.log()))
+                .filter(process -> process.leadershipView().isLeader() && group.isLeader(process.log()))
                 .findFirst();
     }
 
@@ -425,12 +426,12 @@ final class BrokerSimulation {
         return id.endsWith(CRASH_SUFFIX);
     }
 
-    int attempts(String groupName) {
-        return script.group(groupName).attempts();
+    int attemptsMaxOf(String groupName) {
+        return script.group(groupName).attemptsMax();
     }
 
     /** Queues of the topic, as a client is told. */
-    int queues(String topic) {
+    int queueCountOf(String topic) {
         return leader().flatMap(process -> process.state().topics().topic(topic))
                 .map(TopicView::queueCount)
                 .orElse(1);
@@ -442,7 +443,7 @@ final class BrokerSimulation {
     }
 
     /** Returns whether a client that connects now sees the topic as FIFO. */
-    boolean knownToBeInOrder(String topic) {
+    boolean isKnownFifoTopic(String topic) {
         return leader().flatMap(process -> process.state().topics().topic(topic))
                 .filter(TopicView::isFifo)
                 .isPresent();
@@ -466,7 +467,7 @@ final class BrokerSimulation {
         checker().recordEvent(asked + " is asked about " + id);
         asked.schedule(group.networkDelayNanos(), () -> {
             if (checker().isTransactionOpen(id)
-                    && producers.values().stream().allMatch(producer -> producer.isDecided(id))) {
+                    && producers.values().stream().allMatch(producer -> producer.isTransactionDecided(id))) {
                 asked.endTransaction(
                         new SentMessage(id, "", question.getTopic(), "", "", 0, true),
                         about.getTransactionId(),
@@ -487,7 +488,7 @@ final class BrokerSimulation {
 
     void kill(Machine machine, SplittableRandom random) {
         checker().recordEvent("replica " + machine.id() + " dies" + (isLeader(machine) ? ", the leader" : ""));
-        checker().leaderMayBeLost();
+        checker().onLeaderPossiblyLost();
         machine.kill();
         time.schedule(random.nextLong(15 * VirtualTime.SECOND), machine::start);
     }
@@ -498,26 +499,26 @@ final class BrokerSimulation {
     }
 
     /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */
-    void keepDownBeyondTheLog(SplittableRandom random) {
+    void killReplicaUntilSnapshotNeeded(SplittableRandom random) {
         Machine machine = anyMachine(random);
         checker().recordEvent("replica " + machine.id() + " dies for half a minute");
-        checker().leaderMayBeLost();
+        checker().onLeaderPossiblyLost();
         machine.kill();
         time.schedule(25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND), machine::start);
     }
 
     /** Injects a fault when a leader next proposes to save messages. */
-    void interruptSaving(SplittableRandom random) {
-        savingFault = Optional.of(random);
+    void interruptUnreadMessageSave(SplittableRandom random) {
+        messageSaveFaultRandom = Optional.of(random);
     }
 
     /** Called before the leader's log accepts or rejects a command. */
     void onPropose(Machine machine, Command.Kind kind) {
-        if (kind != Command.Kind.SAVE || savingFault.isEmpty()) {
+        if (kind != Command.Kind.SAVE || messageSaveFaultRandom.isEmpty()) {
             return;
         }
-        SplittableRandom random = savingFault.get();
-        savingFault = Optional.empty();
+        SplittableRandom random = messageSaveFaultRandom.get();
+        messageSaveFaultRandom = Optional.empty();
         checker().recordEvent("the leader proposes to save messages");
         // The delay spans the commit of this command and that of the trim which follows it.
         long delayNanos = random.nextLong(12 * VirtualTime.MILLI);
@@ -538,7 +539,7 @@ final class BrokerSimulation {
         checker()
                 .recordEvent("replica " + machine.id() + " is cut off from the others"
                         + (isLeader(machine) ? ", the leader" : ""));
-        checker().leaderMayBeLost();
+        checker().onLeaderPossiblyLost();
         machine.isolate(true);
         time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> {
             checker().recordEvent("replica " + machine.id() + " reaches the others again");
@@ -548,7 +549,7 @@ final class BrokerSimulation {
 
     void pause(Machine machine, SplittableRandom random) {
         checker().recordEvent("replica " + machine.id() + " stands still" + (isLeader(machine) ? ", the leader" : ""));
-        checker().leaderMayBeLost();
+        checker().onLeaderPossiblyLost();
         long nanos = random.nextLong(8 * VirtualTime.SECOND);
         machine.pause(nanos);
         time.schedule(nanos, () -> checker().onReplicaResumed());
@@ -568,7 +569,7 @@ final class BrokerSimulation {
      * Proposes a trim of the whole log without first copying waiting messages into the state, as a leader with a wrong
      * view would. The leader's own check is otherwise always right, so only this step tests the applier's check.
      */
-    void trimUnchecked() {
+    void proposeUnsafeTrim() {
         leader().ifPresent(process -> {
             checker().recordEvent("the leader proposes a trim without checking for waiting messages");
             long upToIndex = process.log().appliedIndex();
@@ -584,7 +585,7 @@ final class BrokerSimulation {
 
     void transferLeadership() {
         checker().recordEvent("the leader hands over");
-        checker().leaderMayBeLost();
+        checker().onLeaderPossiblyLost();
         group.transferLeadership();
     }
 
@@ -645,10 +646,10 @@ final class BrokerSimulation {
         });
     }
 
-    void deleteForAWhile(String topic, SplittableRandom random) {
+    void deleteTopicTemporarily(String topic, SplittableRandom random) {
         leader().flatMap(process -> process.state().topics().topic(topic)).ifPresent(view -> {
             checker().onTopicDeleted(topic);
-            deleted = true;
+            hasSoftDeletedTopic = true;
             commitWithRetry(
                     now -> new DeleteTopic(now, topic, now + UndoWindow.DELETION.toMillis()),
                     index -> time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
@@ -668,11 +669,11 @@ final class BrokerSimulation {
             return;
         }
         Map<Integer, Long> ends = new TreeMap<>();
-        for (int queueId = 0; queueId < queues(topic.name()); queueId++) {
+        for (int queueId = 0; queueId < queueCountOf(topic.name()); queueId++) {
             ends.put(queueId, at.get().state().queues().maxOffset(topic.topicId(), queueId));
         }
-        checker().onUndeleted(topic.name(), ends);
-        deleted = false;
+        checker().onTopicUndeleted(topic.name(), ends);
+        hasSoftDeletedTopic = false;
     }
 
     /** To a second; then the leader looks for old messages, as it does every ten minutes. */
@@ -680,8 +681,9 @@ final class BrokerSimulation {
         checker().onRetentionShortened(topic);
         TopicSettings second = retentionSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
         commitWithRetry(
-                now -> new ConfigureTopic(now, topic, second.withGrace(RetentionGracePeriod.forAnHour(now))),
-                index -> leader().ifPresent(process -> process.run(
+                now -> new ConfigureTopic(
+                        now, topic, second.withRetentionGracePeriod(RetentionGracePeriod.forAnHour(now))),
+                index -> leader().ifPresent(process -> process.runAfter(
                         0, () -> process.leader().retention().deleteExpired(Instant.ofEpochMilli(timeOfDayMillis())))));
     }
 

@@ -12,7 +12,7 @@ final class ClientConnections {
         openConnections.add(connection);
     }
 
-    void closed(Connection connection) {
+    void onClosed(Connection connection) {
         openConnections.remove(connection);
     }
 

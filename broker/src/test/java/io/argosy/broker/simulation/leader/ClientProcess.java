@@ -31,11 +31,11 @@ abstract class ClientProcess {
     private Optional<Connection> connection = Optional.empty();
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private long pausedUntilNanos;
-    private long dropsUntilNanos;
+    private long dropResponsesUntilNanos;
     private Transit dropMode = Transit.DROPPED;
     private boolean alive = true;
     /** The arrival time of the current response. The process may have been paused since. */
-    long arrivedMillis;
+    long responseArrivalMillis;
 
     ClientProcess(BrokerSimulation simulation, String name, SplittableRandom random) {
         this.simulation = simulation;
@@ -59,8 +59,8 @@ abstract class ClientProcess {
     private void heartbeat() {
         schedule(HEARTBEAT_NANOS, this::heartbeat);
         ensureConnected()
-                .ifPresent(known ->
-                        known.broker().run(simulation.group().networkDelayNanos(), () -> register(known.broker())));
+                .ifPresent(known -> known.broker()
+                        .runAfter(simulation.group().networkDelayNanos(), () -> register(known.broker())));
     }
 
     boolean isAlive() {
@@ -77,7 +77,7 @@ abstract class ClientProcess {
     void shutDown() {
         ensureConnected()
                 .ifPresent(known -> known.broker()
-                        .run(
+                        .runAfter(
                                 simulation.group().networkDelayNanos(),
                                 () -> known.broker().leader().clients().onTermination(name)));
         crash();
@@ -103,7 +103,7 @@ abstract class ClientProcess {
     void dropResponses(SplittableRandom random) {
         long nanos = random.nextLong(20 * VirtualTime.SECOND);
         dropMode = random.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
-        dropsUntilNanos = simulation.time().nanos() + nanos;
+        dropResponsesUntilNanos = simulation.time().nanos() + nanos;
         simulation
                 .checker()
                 .recordEvent(
@@ -165,8 +165,8 @@ abstract class ClientProcess {
                             language(),
                             userAgent(),
                             this::onDisconnected));
-            connection.ifPresent(
-                    made -> made.broker().run(simulation.group().networkDelayNanos(), () -> register(made.broker())));
+            connection.ifPresent(made ->
+                    made.broker().runAfter(simulation.group().networkDelayNanos(), () -> register(made.broker())));
         }
         return connection;
     }
@@ -175,7 +175,7 @@ abstract class ClientProcess {
     void onDisconnected() {}
 
     /** Called when a response arrives, even if the process is paused. */
-    void onArrived(Object response) {}
+    void onResponseArrived(Object response) {}
 
     /** A leader has sent a response to the request. */
     void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {}
@@ -210,7 +210,9 @@ abstract class ClientProcess {
 
             @Override
             public Transit transitOutcome() {
-                return simulation.time().nanos() < dropsUntilNanos && random.nextBoolean() ? dropMode : Transit.ARRIVES;
+                return simulation.time().nanos() < dropResponsesUntilNanos && random.nextBoolean()
+                        ? dropMode
+                        : Transit.ARRIVES;
             }
 
             @Override
@@ -223,16 +225,16 @@ abstract class ClientProcess {
             public void onResponse(List<ByteString> responses) {
                 List<T> parsed = parseAll(responses);
                 long now = simulation.time().millis();
-                parsed.forEach(ClientProcess.this::onArrived);
+                parsed.forEach(ClientProcess.this::onResponseArrived);
                 runOrDefer(() -> {
-                    arrivedMillis = now;
+                    responseArrivalMillis = now;
                     heard.accept(parsed);
                 });
             }
 
             @Override
             public void onLateResponse(List<ByteString> responses) {
-                responses.forEach(response -> onArrived(parse(parser, response)));
+                responses.forEach(response -> onResponseArrived(parse(parser, response)));
             }
 
             @Override
@@ -243,7 +245,7 @@ abstract class ClientProcess {
             }
 
             @Override
-            public void failed() {
+            public void onFailure() {
                 runOrDefer(failed);
             }
         });
@@ -260,7 +262,7 @@ abstract class ClientProcess {
                 .build();
     }
 
-    static FilterExpression tags(String expression) {
+    static FilterExpression tagFilter(String expression) {
         return FilterExpression.newBuilder()
                 .setType(FilterType.TAG)
                 .setExpression(expression)

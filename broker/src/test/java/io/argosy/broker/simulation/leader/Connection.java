@@ -20,9 +20,9 @@ import java.util.Optional;
  */
 final class Connection {
 
-    private static final long HOLD_NANOS = 2_500 * VirtualTime.MILLI;
+    private static final long LEADER_WAIT_NANOS = 2_500 * VirtualTime.MILLI;
     private static final long RESPONSE_MARGIN_NANOS = 500 * VirtualTime.MILLI;
-    private static final long PAUSE_NANOS = 50 * VirtualTime.MILLI;
+    private static final long RETRY_DELAY_NANOS = 50 * VirtualTime.MILLI;
 
     interface ResponseListener {
         /** A leader has sent the response. It may never arrive. */
@@ -40,7 +40,7 @@ final class Connection {
         void onLost(List<ByteString> responses);
 
         /** The connection broke, no answer came in time, or no leader was found; the call may have had its effect. */
-        void failed();
+        void onFailure();
 
         /** Decides the fate of a response that the replica passes on to the client. */
         Transit transitOutcome();
@@ -59,7 +59,7 @@ final class Connection {
         final String method;
         final ByteString request;
         final long deadlineNanos;
-        final long holdUntilNanos;
+        final long leaderWaitDeadlineNanos;
         final ResponseListener response;
         final long arrivalNanos = simulation.time().nanos();
         final List<Runnable> onCancel = new ArrayList<>();
@@ -78,9 +78,9 @@ final class Connection {
             this.method = method;
             this.request = request;
             this.deadlineNanos = arrivalNanos + timeoutNanos;
-            this.holdUntilNanos = method.equals("ReceiveMessage")
+            this.leaderWaitDeadlineNanos = method.equals("ReceiveMessage")
                     ? deadlineNanos - RESPONSE_MARGIN_NANOS
-                    : Math.min(deadlineNanos, arrivalNanos + HOLD_NANOS);
+                    : Math.min(deadlineNanos, arrivalNanos + LEADER_WAIT_NANOS);
             this.response = response;
         }
     }
@@ -132,21 +132,21 @@ final class Connection {
     void call(String method, MessageLite request, long timeoutNanos, ResponseListener response) {
         Call call = new Call(method, request.toByteString(), timeoutNanos, response);
         calls.add(call);
-        broker.run(simulation.group().networkDelayNanos(), () -> {
+        broker.runAfter(simulation.group().networkDelayNanos(), () -> {
             broker.leader().clients().touch(clientId, this);
             forwardPendingCalls();
         });
-        broker.run(call.holdUntilNanos - simulation.time().nanos(), () -> {
+        broker.runAfter(call.leaderWaitDeadlineNanos - simulation.time().nanos(), () -> {
             if (call.targetLeader.isEmpty() && !call.finished) {
                 finishCall(call);
-                simulation.time().schedule(simulation.group().networkDelayNanos(), response::failed);
+                simulation.time().schedule(simulation.group().networkDelayNanos(), response::onFailure);
             }
         });
         simulation.time().schedule(timeoutNanos, () -> {
             if (!call.finished && open) {
                 finishCall(call);
                 cancel(call);
-                response.failed();
+                response.onFailure();
             }
         });
     }
@@ -161,7 +161,7 @@ final class Connection {
         if (!open) {
             return;
         }
-        LeadershipView.View view = broker.view();
+        LeadershipView.View view = broker.leadershipView();
         Optional<BrokerProcess> leader = view.isLeader()
                 ? Optional.of(broker)
                 : view.leader().flatMap(id -> simulation.reachableProcess(broker.machine(), id));
@@ -194,18 +194,18 @@ final class Connection {
                 lastArrivalNanos + 1,
                 now + (leader == broker ? 0 : simulation.group().networkDelayNanos()));
         Sink sink = new Sink(call, attempt, leader);
-        leader.run(lastArrivalNanos - now, () -> {
+        leader.runAfter(lastArrivalNanos - now, () -> {
             if (call.cancelled) {
                 return;
             }
             if (leader != broker) {
                 leader.leader().clients().touch(clientId, relayKey);
             }
-            if (!leader.view().isLeader()) {
+            if (!leader.leadershipView().isLeader()) {
                 sink.notLeader();
                 return;
             }
-            leader.call(call.method)
+            leader.handlerFor(call.method)
                     .handle(
                             new CallContext(
                                     clientId,
@@ -225,7 +225,7 @@ final class Connection {
     }
 
     private void cancel(Call call) {
-        call.targetLeader.ifPresent(leader -> leader.run(simulation.group().networkDelayNanos(), () -> {
+        call.targetLeader.ifPresent(leader -> leader.runAfter(simulation.group().networkDelayNanos(), () -> {
             call.cancelled = true;
             List<Runnable> actions = List.copyOf(call.onCancel);
             call.onCancel.clear();
@@ -239,27 +239,28 @@ final class Connection {
             return;
         }
         open = false;
-        simulation.connections().closed(this);
+        simulation.connections().onClosed(this);
         List<Call> left = List.copyOf(calls);
         calls.clear();
         left.forEach(call -> {
             call.finished = true;
             cancel(call);
         });
-        broker.run(
+        broker.runAfter(
                 simulation.group().networkDelayNanos(),
                 () -> broker.leader().clients().onConnectionEnded(clientId, this));
         closeRelay();
         simulation
                 .time()
-                .schedule(simulation.group().networkDelayNanos(), () -> left.forEach(call -> call.response.failed()));
+                .schedule(
+                        simulation.group().networkDelayNanos(), () -> left.forEach(call -> call.response.onFailure()));
     }
 
     private void closeRelay() {
         for (Machine machine : simulation.group().machines()) {
             machine.process()
                     .filter(process -> process != broker)
-                    .ifPresent(process -> process.run(
+                    .ifPresent(process -> process.runAfter(
                             simulation.group().networkDelayNanos(),
                             () -> process.leader().clients().onConnectionEnded(clientId, relayKey)));
         }
@@ -276,7 +277,7 @@ final class Connection {
                         call.outcomeUnknown = true;
                         requeue(call);
                     });
-            broker.run(PAUSE_NANOS, this::forwardPendingCalls);
+            broker.runAfter(RETRY_DELAY_NANOS, this::forwardPendingCalls);
         }
     }
 
@@ -299,7 +300,7 @@ final class Connection {
 
         @Override
         public List<ByteString> errorResponses(Status status) {
-            return ClientRpcMethod.named(call.method)
+            return ClientRpcMethod.findByName(call.method)
                     .orElseThrow()
                     .errorResponse(
                             status,
@@ -311,7 +312,7 @@ final class Connection {
         public void complete() {
             call.response.onSent(responses, open);
             long back = leader == broker ? 0 : simulation.group().networkDelayNanos();
-            broker.run(back, () -> {
+            broker.runAfter(back, () -> {
                 boolean arrives = leader == broker
                         || simulation
                                 .reachableProcess(
@@ -333,7 +334,7 @@ final class Connection {
         }
 
         private void scheduleRetry() {
-            broker.run(PAUSE_NANOS, () -> {
+            broker.runAfter(RETRY_DELAY_NANOS, () -> {
                 forwardPendingCalls();
                 if (call.targetLeader.isEmpty() && !call.finished && open) {
                     scheduleRetry();
@@ -361,7 +362,7 @@ final class Connection {
                 case DROPPED_BY_RELAY -> {
                     finishCall(call);
                     call.response.onDropped(responses);
-                    call.response.failed();
+                    call.response.onFailure();
                 }
             }
         }
@@ -374,7 +375,7 @@ final class Connection {
 
         @Override
         public void notLeader() {
-            broker.run(PAUSE_NANOS, () -> {
+            broker.runAfter(RETRY_DELAY_NANOS, () -> {
                 if (call.attempt == attempt && !call.finished) {
                     requeue(call);
                     forwardPendingCalls();
@@ -383,7 +384,7 @@ final class Connection {
         }
 
         @Override
-        public boolean cancelled() {
+        public boolean isCancelled() {
             return call.cancelled || call.attempt != attempt;
         }
 

@@ -30,8 +30,8 @@ final class FloodProducer extends ClientProcess {
     FloodProducer(BrokerSimulation simulation, SplittableRandom random) {
         super(simulation, "F1", random);
         Script script = simulation.script();
-        pauseNanos = script.lengthMillis() * VirtualTime.MILLI / (LOG_FILL_COUNT * script.logBytesMax() / BODY_BYTES);
-        endMillis = simulation.time().millis() + script.lengthMillis();
+        pauseNanos = script.durationMillis() * VirtualTime.MILLI / (LOG_FILL_COUNT * script.logBytesMax() / BODY_BYTES);
+        endMillis = simulation.time().millis() + script.durationMillis();
     }
 
     @Override

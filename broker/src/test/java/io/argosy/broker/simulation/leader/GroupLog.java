@@ -25,17 +25,17 @@ final class GroupLog {
     private final List<Machine> machines = new ArrayList<>();
     private final List<LogEntry> entries = new ArrayList<>();
     /** Bytes of all entries up to the one at this place. */
-    private final List<Long> bytes = new ArrayList<>();
+    private final List<Long> cumulativeEntryBytes = new ArrayList<>();
 
-    private final LongUnaryOperator pauseNanos;
+    private final LongUnaryOperator tickIntervalNanos;
     private long term;
     private Optional<ReplicaLog> leader = Optional.empty();
     private long electionAtNanos = -1;
 
-    /** @param pauseNanos how long it rests between two looks, of usually so many nanoseconds */
-    GroupLog(VirtualTime time, LongUnaryOperator pauseNanos, SplittableRandom random) {
+    /** @param tickIntervalNanos how long it rests between two looks, of usually so many nanoseconds */
+    GroupLog(VirtualTime time, LongUnaryOperator tickIntervalNanos, SplittableRandom random) {
         this.time = time;
-        this.pauseNanos = pauseNanos;
+        this.tickIntervalNanos = tickIntervalNanos;
         this.random = random;
     }
 
@@ -55,7 +55,7 @@ final class GroupLog {
                 electionAtNanos = time.nanos() + ELECTION_NANOS_MIN + random.nextLong(ELECTION_NANOS_SPAN);
             } else if (time.nanos() >= electionAtNanos) {
                 electionAtNanos = -1;
-                electAny();
+                electAnyLeader();
             }
         } else {
             electionAtNanos = -1;
@@ -63,7 +63,7 @@ final class GroupLog {
         for (Machine machine : machines) {
             machine.log().ifPresent(this::replicateTo);
         }
-        time.schedule(pauseNanos.applyAsLong(TICK_NANOS), this::tick);
+        time.schedule(tickIntervalNanos.applyAsLong(TICK_NANOS), this::tick);
     }
 
     private boolean remainsLeader(ReplicaLog log) {
@@ -85,7 +85,7 @@ final class GroupLog {
         return reached > machines.size() / 2;
     }
 
-    private void electAny() {
+    private void electAnyLeader() {
         List<ReplicaLog> able = machines.stream()
                 .flatMap(machine -> machine.log().stream())
                 .filter(this::canLead)
@@ -114,8 +114,10 @@ final class GroupLog {
 
     private void elect(ReplicaLog next) {
         leader.ifPresent(old -> {
-            List<ReplicaLog.Proposal> left = old.uncommitted();
-            long known = left.stream().takeWhile(proposal -> !proposal.alone()).count();
+            List<ReplicaLog.Proposal> left = old.uncommittedProposals();
+            long known = left.stream()
+                    .takeWhile(proposal -> !proposal.unreplicated())
+                    .count();
             int survive = old == next ? left.size() : random.nextInt((int) known + 1);
             for (ReplicaLog.Proposal proposal : List.copyOf(left.subList(0, survive))) {
                 append(EntryType.COMMAND, old.term(), proposal.payload(), proposal.crc());
@@ -167,7 +169,7 @@ final class GroupLog {
     private long append(EntryType type, long ofTerm, ByteBuffer payload, int crc) {
         LogEntry entry = LogEntry.of(entries.size() + 1, ofTerm, type, payload, crc);
         entries.add(entry);
-        bytes.add(bytesUpTo(entries.size() - 1) + entry.frameBytes());
+        cumulativeEntryBytes.add(bytesUpTo(entries.size() - 1) + entry.frameBytes());
         return entry.index();
     }
 
@@ -194,7 +196,7 @@ final class GroupLog {
 
     /** Of all entries up to the index. */
     long bytesUpTo(long index) {
-        return index <= 0 ? 0 : bytes.get((int) index - 1);
+        return index <= 0 ? 0 : cumulativeEntryBytes.get((int) index - 1);
     }
 
     List<Machine> machines() {

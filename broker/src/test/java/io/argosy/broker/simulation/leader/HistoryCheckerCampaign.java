@@ -28,13 +28,13 @@ public final class HistoryCheckerCampaign {
     private final AtomicLong nextSeed;
     private final long endSeed;
     private final long endNanos;
-    private final Optional<Script.Theme> theme;
+    private final Optional<Script.Scenario> theme;
     private final AtomicLong completedSeeds = new AtomicLong();
-    private final AtomicLong events = new AtomicLong();
-    private final Map<Rule, Integer> violations = new ConcurrentSkipListMap<>();
-    private final Map<Long, Long> checksums = new ConcurrentSkipListMap<>();
+    private final AtomicLong eventCount = new AtomicLong();
+    private final Map<Rule, Integer> violationCountsByRule = new ConcurrentSkipListMap<>();
+    private final Map<Long, Long> checksumsBySeed = new ConcurrentSkipListMap<>();
 
-    private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Theme> theme) {
+    private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Scenario> theme) {
         this.theme = theme;
         this.nextSeed = new AtomicLong(from);
         this.endSeed = from + count;
@@ -58,7 +58,7 @@ public final class HistoryCheckerCampaign {
         Optional<Long> seed = Optional.empty();
         Optional<Set<Integer>> steps = Optional.empty();
         Optional<Path> checksums = Optional.empty();
-        Optional<Script.Theme> theme = Optional.empty();
+        Optional<Script.Scenario> theme = Optional.empty();
         for (int i = 0; i < args.length; i += 2) {
             if (i + 1 == args.length) {
                 throw new IllegalArgumentException(args[i] + " needs a value");
@@ -91,12 +91,12 @@ public final class HistoryCheckerCampaign {
         return checksums.isPresent() ? Math.max(result, campaign.compareChecksums(checksums.get())) : result;
     }
 
-    private static Script.Theme theme(String name) {
-        return Arrays.stream(Script.Theme.values())
+    private static Script.Scenario theme(String name) {
+        return Arrays.stream(Script.Scenario.values())
                 .filter(theme -> theme.name().equalsIgnoreCase(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "--theme takes one of " + Arrays.toString(Script.Theme.values()) + ", not '" + name + "'"));
+                        "--theme takes one of " + Arrays.toString(Script.Scenario.values()) + ", not '" + name + "'"));
     }
 
     private static Integer parseStep(String number) {
@@ -132,8 +132,8 @@ public final class HistoryCheckerCampaign {
         }
         long seconds = Math.max(1, (System.nanoTime() - began) / 1_000_000_000);
         System.out.println(completedSeeds.get() + " seeds in " + seconds + " s, " + 60 * completedSeeds.get() / seconds
-                + " a minute, " + events.get() + " events; promises broken: " + violations);
-        return violations.isEmpty() ? 0 : 1;
+                + " a minute, " + eventCount.get() + " events; promises broken: " + violationCountsByRule);
+        return violationCountsByRule.isEmpty() ? 0 : 1;
     }
 
     /** With what the file has of the same seeds; it is written if there is none. */
@@ -141,7 +141,7 @@ public final class HistoryCheckerCampaign {
         if (!Files.exists(file)) {
             Files.write(
                     file,
-                    checksums.entrySet().stream()
+                    checksumsBySeed.entrySet().stream()
                             .map(seed -> seed.getKey() + " " + Long.toHexString(seed.getValue()))
                             .toList());
             System.out.println("their logs are noted in " + file);
@@ -151,7 +151,7 @@ public final class HistoryCheckerCampaign {
         int compared = 0;
         for (String line : Files.readAllLines(file)) {
             String[] noted = line.split(" ", -1);
-            Long sum = checksums.get(Long.parseLong(noted[0]));
+            Long sum = checksumsBySeed.get(Long.parseLong(noted[0]));
             if (sum != null) {
                 compared++;
                 if (!Long.toHexString(sum).equals(noted[1])) {
@@ -174,15 +174,15 @@ public final class HistoryCheckerCampaign {
         for (long seed = nextSeed.getAndIncrement();
                 seed < endSeed && System.nanoTime() - endNanos < 0;
                 seed = nextSeed.getAndIncrement()) {
-            if (theme.isPresent() && theme.get() != Script.Theme.of(seed)) {
+            if (theme.isPresent() && theme.get() != Script.Scenario.of(seed)) {
                 continue;
             }
             ScriptResult trial = ScriptResult.of(Script.of(seed));
             completedSeeds.incrementAndGet();
-            events.addAndGet(trial.events());
-            checksums.put(seed, trial.checksum());
+            eventCount.addAndGet(trial.eventCount());
+            checksumsBySeed.put(seed, trial.checksum());
             if (trial.violatedRule().isPresent()
-                    && violations.merge(trial.violatedRule().get(), 1, Integer::sum) == 1) {
+                    && violationCountsByRule.merge(trial.violatedRule().get(), 1, Integer::sum) == 1) {
                 System.out.println(ScriptShrinker.of(trial).describe());
             }
         }

@@ -20,7 +20,7 @@ final class LeaseRenewer {
 
     private final Map<String, String> idsByHandle = new LinkedHashMap<>();
 
-    private boolean scheduled;
+    private boolean renewalScheduled;
 
     LeaseRenewer(ReadingClient consumer, String topic) {
         this.consumer = consumer;
@@ -29,8 +29,8 @@ final class LeaseRenewer {
 
     void add(Message message) {
         idsByHandle.put(ReadingClient.handleOf(message), ReadingClient.idOf(message));
-        if (!scheduled) {
-            scheduled = true;
+        if (!renewalScheduled) {
+            renewalScheduled = true;
             consumer.schedule(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
         }
     }
@@ -45,8 +45,8 @@ final class LeaseRenewer {
     }
 
     private void renew() {
-        scheduled = !idsByHandle.isEmpty();
-        if (!scheduled) {
+        renewalScheduled = !idsByHandle.isEmpty();
+        if (!renewalScheduled) {
             return;
         }
         List<String> handles = List.copyOf(idsByHandle.keySet());
@@ -64,7 +64,7 @@ final class LeaseRenewer {
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK) {
-                        report(handles, responses.get(0).getEndedList(), sentMillis);
+                        reportRenewalResults(handles, responses.get(0).getEndedList(), sentMillis);
                     }
                     if (code == Code.OK || code == Code.UNSUPPORTED) {
                         consumer.schedule(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
@@ -75,7 +75,7 @@ final class LeaseRenewer {
                 retry);
     }
 
-    private void report(List<String> handles, List<Integer> ended, long sentMillis) {
+    private void reportRenewalResults(List<String> handles, List<Integer> ended, long sentMillis) {
         for (int i = 0; i < handles.size(); i++) {
             String handle = handles.get(i);
             String id = idsByHandle.get(handle);
@@ -88,7 +88,7 @@ final class LeaseRenewer {
             } else {
                 consumer.simulation
                         .checker()
-                        .onRenewed(consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE.toMillis());
+                        .onRenewed(consumer.name, id, handle, sentMillis + LeaseRenewalTerms.LEASE_DURATION.toMillis());
             }
         }
     }

@@ -19,9 +19,9 @@ final class Machine implements InstantSource {
     private long firstIndex = 1;
     private Optional<BrokerProcess> process = Optional.empty();
 
-    private long clockOffMillis;
+    private long clockSkewMillis;
     private long pausedUntilNanos;
-    private long fullUntilNanos;
+    private long logFullUntilNanos;
     private long slowUntilNanos;
     private boolean isolated;
 
@@ -88,12 +88,12 @@ final class Machine implements InstantSource {
 
     /** Its log takes no entries for a while. */
     void fillLog(long nanos) {
-        fullUntilNanos = simulation.time().nanos() + nanos;
+        logFullUntilNanos = simulation.time().nanos() + nanos;
         simulation.checker().onLogStalled(nanos / VirtualTime.MILLI);
     }
 
     boolean isLogFull() {
-        return fullUntilNanos > simulation.time().nanos();
+        return logFullUntilNanos > simulation.time().nanos();
     }
 
     /** It applies entries late for a while. */
@@ -110,14 +110,14 @@ final class Machine implements InstantSource {
 
     /** Its time of day is wrong by so much from now on. */
     void setClockSkew(long offMillis) {
-        clockOffMillis = offMillis;
+        clockSkewMillis = offMillis;
     }
 
     void heal() {
         isolated = false;
-        fullUntilNanos = 0;
+        logFullUntilNanos = 0;
         slowUntilNanos = 0;
-        clockOffMillis = 0;
+        clockSkewMillis = 0;
     }
 
     void firstIndex(long index) {
@@ -131,6 +131,6 @@ final class Machine implements InstantSource {
 
     @Override
     public long millis() {
-        return simulation.timeOfDayMillis() + clockOffMillis;
+        return simulation.timeOfDayMillis() + clockSkewMillis;
     }
 }

@@ -36,12 +36,12 @@ final class MultiQueueSend {
 
     private MultiQueueSend() {}
 
-    static String id(int message) {
-        return PendingBatchSend.id(FIRST_PRODUCER_ID + message, 0);
+    static String messageId(int message) {
+        return PendingBatchSend.messageId(FIRST_PRODUCER_ID + message, 0);
     }
 
-    static boolean matches(SentMessage sent) {
-        return PendingBatchSend.matches(sent) && !sent.half() && sent.dueMillis() == 0;
+    static boolean supportsMessage(SentMessage sent) {
+        return PendingBatchSend.supportsMessage(sent) && !sent.isHalfMessage() && sent.dueMillis() == 0;
     }
 
     static ProduceRequest request(List<SentMessage> messages, ToIntFunction<SentMessage> queues) {
@@ -63,7 +63,7 @@ final class MultiQueueSend {
 
     /** The correlation counts the attempts. In every second attempt, each batch gets a log entry of its own. */
     static LeaderRpcHandler handlerAt(LeaderWiring leader) {
-        return LeaderRpcHandler.parsing(ProduceRequest.parser(), (context, request, sink) -> {
+        return LeaderRpcHandler.withRequestParser(ProduceRequest.parser(), (context, request, sink) -> {
             int claimedCount = request.getCorrelation() % 2 == 0 ? 1 : InboundProduceRequest.BATCHES_MAX;
             BatchPublisher.Writer publishing =
                     leader.api().batchPublisher().openWriter(context, request.getTopic(), claimedCount);

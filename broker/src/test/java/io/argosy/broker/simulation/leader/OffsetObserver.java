@@ -26,7 +26,7 @@ final class OffsetObserver {
     /** From here on the oldest messages go (docs/concepts/retention.md), by whole files of the log. */
     private static final double TRIM_THRESHOLD = 0.70;
 
-    private static final long TRIM_MILLIS = 15_000;
+    private static final long TRIM_DELAY_MILLIS_MAX = 15_000;
     private static final long READ_INTERVAL_MILLIS = 2_000;
 
     private final BrokerSimulation simulation;
@@ -36,25 +36,27 @@ final class OffsetObserver {
      * By queue, the offset below which messages left the log while it was nearly full. If they were saved, they are
      * deleted later, once they are read.
      */
-    private final Map<String, Long> trimmedForSpace = new TreeMap<>();
+    private final Map<String, Long> sizeTrimOffsetsByQueue = new TreeMap<>();
 
     private long logFullAtMillis = Long.MIN_VALUE / 2;
     private long checkedIndex;
-    private long readMillis;
+    private long lastReadMillis;
 
     OffsetObserver(BrokerSimulation simulation) {
         this.simulation = simulation;
     }
 
-    void onAdvance(BrokerProcess process, int topicId, int queueId, long end) {
-        TopicView topic = process.state().topics().topicOrDeleted(topicId).orElseThrow();
+    void onEndOffsetAdvanced(BrokerProcess process, int topicId, int queueId, long end) {
+        TopicView topic =
+                process.state().topics().topicIncludingDeleted(topicId).orElseThrow();
         String queue = topic.name() + "/" + queueId;
         long from = endOffsets.getOrDefault(queue, 0L);
         if (end <= from || topic.name().equals(FloodProducer.TOPIC)) {
             return;
         }
         endOffsets.put(queue, end);
-        read(process, topicId, queueId, from, end).forEach(stored -> report(topic.name(), queueId, stored));
+        read(process, topicId, queueId, from, end)
+                .forEach(stored -> reportStoredMessage(topic.name(), queueId, stored));
     }
 
     /** Returns the retained messages in a range of offsets, up to the first one that the replica cannot read. */
@@ -62,7 +64,7 @@ final class OffsetObserver {
         QueueReader reader = new QueueReader(
                 new MessageLog(process.log()::fullyCachedLog),
                 process.state().topics(),
-                process.state().saved());
+                process.state().savedMessages());
         List<StoredMessage> messages = new ArrayList<>();
         for (ConsecutiveMessageRange range :
                 process.state().queues().locate(topicId, queueId, from, (int) (end - from))) {
@@ -89,7 +91,7 @@ final class OffsetObserver {
         return ReadingClient.idOf(parse(stored));
     }
 
-    private void report(String topic, int queueId, StoredMessage stored) {
+    private void reportStoredMessage(String topic, int queueId, StoredMessage stored) {
         Message message = parse(stored);
         long entryBytes = simulation.group().entry(stored.logIndex()).frameBytes();
         simulation
@@ -133,19 +135,20 @@ final class OffsetObserver {
                 return;
             }
             checkedIndex = process.log().appliedIndex();
-            boolean wasFull = simulation.time().millis() - logFullAtMillis < TRIM_MILLIS;
+            boolean wasFull = simulation.time().millis() - logFullAtMillis < TRIM_DELAY_MILLIS_MAX;
             long retainedSinceMillis =
                     simulation.time().millis() - simulation.script().retention().toMillis();
             TopicTable topics = process.state().topics();
-            for (TopicView topic :
-                    Stream.concat(topics.all().stream(), topics.deleted()).toList()) {
+            for (TopicView topic : Stream.concat(topics.all().stream(), topics.softDeletedTopics())
+                    .toList()) {
                 for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
                     long begin = process.state().queues().minOffset(topic.topicId(), queueId);
                     String queue = topic.name() + "/" + queueId;
                     if (wasFull) {
-                        trimmedForSpace.put(queue, process.state().queues().firstInLog(topic.topicId(), queueId));
+                        sizeTrimOffsetsByQueue.put(
+                                queue, process.state().queues().firstOffsetInLog(topic.topicId(), queueId));
                     }
-                    long keptSinceMillis = wasFull || begin <= trimmedForSpace.getOrDefault(queue, 0L)
+                    long keptSinceMillis = wasFull || begin <= sizeTrimOffsetsByQueue.getOrDefault(queue, 0L)
                             ? Long.MAX_VALUE
                             : retainedSinceMillis;
                     Long before = startOffsets.put(queue, begin);
@@ -167,8 +170,8 @@ final class OffsetObserver {
                 .filter(replica -> replica.log().appliedIndex() == checkedIndex)
                 .toList();
         if (simulation.script().logBytesMax() < Integer.MAX_VALUE
-                && simulation.time().millis() >= readMillis + READ_INTERVAL_MILLIS) {
-            readMillis = simulation.time().millis();
+                && simulation.time().millis() >= lastReadMillis + READ_INTERVAL_MILLIS) {
+            lastReadMillis = simulation.time().millis();
             replicas.forEach(this::readAllQueues);
         }
         if (leader.state().features().isOn(Feature.DELETION_COUNTS)) {
@@ -188,16 +191,16 @@ final class OffsetObserver {
     }
 
     private static DeletionChecker.Counts deletionCounts(BrokerProcess replica, TopicView topic) {
-        ConsumerGroupTable progress = replica.state().progress();
+        ConsumerGroupTable progress = replica.state().consumerGroups();
         Map<String, Map<Integer, Long>> byGroup = new TreeMap<>();
         for (var reader : progress.subscribers(topic.topicId())) {
             byGroup.put(
                     reader.group(),
                     progress.group(reader.group()).orElseThrow().queues().stream()
                             .filter(queue -> queue.topicId() == topic.topicId())
-                            .collect(Collectors.toMap(QueueView::queueId, QueueView::deletedUnread)));
+                            .collect(Collectors.toMap(QueueView::queueId, QueueView::deletedUnreadCount)));
         }
-        return new DeletionChecker.Counts(progress.deletedWithoutGroup(topic.topicId()), byGroup);
+        return new DeletionChecker.Counts(progress.messagesDeletedWithoutConsumerGroup(topic.topicId()), byGroup);
     }
 
     /** Reads all queues on a replica, because clients notice a missing message only while that replica leads. */

@@ -30,11 +30,11 @@ final class PendingBatchSend {
 
     private PendingBatchSend() {}
 
-    static String id(int request, int ordinal) {
-        return MessageIdFormatter.text(request, 0, ordinal);
+    static String messageId(int request, int ordinal) {
+        return MessageIdFormatter.format(request, 0, ordinal);
     }
 
-    static boolean matches(SentMessage sent) {
+    static boolean supportsMessage(SentMessage sent) {
         return sent.id().length() == MessageIdFormatter.LENGTH;
     }
 
@@ -58,11 +58,11 @@ final class PendingBatchSend {
     }
 
     static long dueMillis(BrokerSimulation simulation, SentMessage sent) {
-        return sent.half() ? CompactBatch.HALF_MESSAGE : simulation.timeOfDayMillis(sent.dueMillis());
+        return sent.isHalfMessage() ? CompactBatch.HALF_MESSAGE_DUE_TIME : simulation.timeOfDayMillis(sent.dueMillis());
     }
 
     static LeaderRpcHandler handlerAt(LeaderWiring leader) {
-        return LeaderRpcHandler.parsing(ProduceRequest.parser(), (context, request, sink) -> {
+        return LeaderRpcHandler.withRequestParser(ProduceRequest.parser(), (context, request, sink) -> {
             byte[] batch = request.getBatches(0).toByteArray();
             BatchWrites.publish(leader.api().batchPublisher(), context, request.getTopic(), batch, outcome -> {
                 ProduceOutcome.Builder response = ProduceOutcome.newBuilder();

@@ -90,7 +90,7 @@ class PlantedBugDetectionTest {
                         Rule.BACKUP_WINDOW,
                         "expiry ignores the window",
                         "leader/backup/BackupMaintenance.java",
-                        "context.state().window().toMillis()",
+                        "context.state().restoreWindow().toMillis()",
                         "0",
                         28),
                 new Fault(
@@ -111,8 +111,8 @@ class PlantedBugDetectionTest {
                         Rule.BACKUP_FENCED,
                         "an idle broker group does not look for a seal",
                         "leader/backup/ArchiveSession.java",
-                        "writer.refresh().number() == number",
-                        "writer.head().number() == number",
+                        "writer.refresh().recordNumber() == number",
+                        "writer.head().recordNumber() == number",
                         537_628),
                 new Fault(
                         Rule.FULL_SPEED,
@@ -125,7 +125,7 @@ class PlantedBugDetectionTest {
                         Rule.ATOMIC,
                         "an atomic send stores its output although its lease was lost",
                         "state/release/ConditionalEnqueueApplier.java",
-                        "!together.acked().stream().allMatch(progress::hasLease)",
+                        "!together.ackedMessages().stream().allMatch(groupTable::hasLease)",
                         "false",
                         179_201),
                 new Fault(
@@ -146,14 +146,14 @@ class PlantedBugDetectionTest {
                         Rule.DELIVERED_LATER,
                         "the applier lets a trim delete waiting messages",
                         "state/pending/PendingMessageTable.java",
-                        "return entries.firstPending(trimmedIndex + 1, wantedIndex + 1).orElse(wantedIndex + 1) - 1;",
+                        "return entries.firstPendingLogIndex(trimmedIndex + 1, wantedIndex + 1).orElse(wantedIndex + 1) - 1;",
                         "return wantedIndex;",
                         2),
                 new Fault(
                         Rule.LOST_RESPONSE,
                         "a consumer that renews gets the acknowledgement timeout as its first lease",
                         "leader/consume/ReceiveOperation.java",
-                        "leaseMillis = LeaseRenewalTerms.LEASE.toMillis();",
+                        "leaseMillis = LeaseRenewalTerms.LEASE_DURATION.toMillis();",
                         "leaseMillis = consumeService.policies().ackTimeout(group, topic.isFifo()).toMillis();",
                         896_001),
                 new Fault(
@@ -202,8 +202,8 @@ class PlantedBugDetectionTest {
                         Rule.ONCE,
                         "a message that is sent again is stored again",
                         "state/queue/PublishApplier.java",
-                        "duplicate[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());",
-                        "duplicate[i] = false;",
+                        "duplicateFlags[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());",
+                        "duplicateFlags[i] = false;",
                         89_665),
                 new Fault(
                         Rule.SENT_IN_ORDER,
@@ -223,7 +223,7 @@ class PlantedBugDetectionTest {
                         Rule.DELIVERED_LATER,
                         "a delayed message that the log refused once waits for the next leader",
                         "leader/timer/DelayedMessageScheduler.java",
-                        "about.forEach(this::rewindTo);",
+                        "about.forEach(this::rewindScanTo);",
                         "",
                         2),
                 new Fault(
@@ -252,7 +252,7 @@ class PlantedBugDetectionTest {
                         "a rollback delivers",
                         "leader/timer/TransactionResolver.java",
                         "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
-                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
+                        "commits.add(pendingReader.loadPayload(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
                         2),
                 new Fault(
                         Rule.ENDED,
@@ -398,8 +398,8 @@ class PlantedBugDetectionTest {
                         Rule.BACKOFF,
                         "a group in which everything fails gets one message after the other",
                         "leader/leases/FailingConsumerBackoff.java",
-                        "nextTrialMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;",
-                        "nextTrialMillis = monotonicMillis.getAsLong();",
+                        "nextProbeMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;",
+                        "nextProbeMillis = monotonicMillis.getAsLong();",
                         22),
                 new Fault(
                         Rule.BACKOFF,
@@ -412,8 +412,8 @@ class PlantedBugDetectionTest {
                         Rule.KEPT,
                         "messages are deleted while half of the log is free",
                         "leader/retention/LogRetention.java",
-                        "double share = (double) status.logBytes() / logBytesMax;",
-                        "double share = 2.0 * status.logBytes() / logBytesMax;",
+                        "double usedRatio = (double) status.logBytes() / logBytesMax;",
+                        "double usedRatio = 2.0 * status.logBytes() / logBytesMax;",
                         6),
                 new Fault(
                         Rule.PROTECTED,
@@ -482,8 +482,8 @@ class PlantedBugDetectionTest {
                         Rule.UNDELETED,
                         "the queues of a topic that can come back are forgotten",
                         "state/topic/TopicTable.java",
-                        "put(topic.deletedUntil(command.untilMillis()));",
-                        "put(topic.deletedUntil(command.untilMillis())); deleteListeners.get(0).accept(topic.topicId());",
+                        "put(topic.asSoftDeletedUntil(command.restorableUntilMillis()));",
+                        "put(topic.asSoftDeletedUntil(command.restorableUntilMillis())); deleteListeners.get(0).accept(topic.topicId());",
                         16),
                 new Fault(
                         Rule.SHORTENED,
@@ -510,7 +510,7 @@ class PlantedBugDetectionTest {
 
         for (int tried = 0; tried < SEEDS_MAX; tried++) {
             // Seeds with the theme of the hint alternate with seeds of all themes.
-            long seed = tried % 2 == 0 ? fault.firstSeed + tried / 2 * Script.THEME_PERIOD : tried / 2 + 1;
+            long seed = tried % 2 == 0 ? fault.firstSeed + tried / 2 * Script.SEEDS_PER_SCENARIO_CYCLE : tried / 2 + 1;
             if (fault.rule.name().equals(violatedRule.invoke(null, seed))) {
                 if (tried > 0) {
                     System.out.println("The hint " + seed + " would save " + tried + " runs: " + fault);

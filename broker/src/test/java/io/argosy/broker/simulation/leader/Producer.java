@@ -42,7 +42,7 @@ final class Producer extends ClientProcess {
 
     private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
     private static final long MINUTE_NANOS = 60 * VirtualTime.SECOND;
-    private static final long RACE_NANOS = 10 * VirtualTime.MILLI;
+    private static final long RACING_REQUEST_JITTER_NANOS = 10 * VirtualTime.MILLI;
     private static final int ATTEMPTS_MAX = 3;
 
     /** The producer's action after a message is stored. */
@@ -67,8 +67,8 @@ final class Producer extends ClientProcess {
     private record Task(List<SentMessage> sent, FollowUp followUp) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
-    private final Map<String, Integer> queues = new HashMap<>();
-    private final Set<String> undecidedIds = new HashSet<>();
+    private final Map<String, Integer> queueCountsByTopic = new HashMap<>();
+    private final Set<String> undecidedTransactionIds = new HashSet<>();
     private boolean busy;
 
     Producer(BrokerSimulation simulation, String name, SplittableRandom random) {
@@ -98,7 +98,7 @@ final class Producer extends ClientProcess {
 
     /** Again every half minute. */
     private void refreshRoutes() {
-        queues.clear();
+        queueCountsByTopic.clear();
         schedule(30 * VirtualTime.SECOND, this::refreshRoutes);
     }
 
@@ -108,21 +108,21 @@ final class Producer extends ClientProcess {
         if (task != null) {
             simulation.checker().sends(task.sent);
             SentMessage first = task.sent.get(0);
-            if (MultiQueueSend.matches(first)) {
+            if (MultiQueueSend.supportsMessage(first)) {
                 sendMultiQueue(task, MultiQueueSend.request(task.sent, this::queueOf), 1);
-            } else if (PendingBatchSend.matches(first)) {
-                attempt(task, PendingBatchSend.request(simulation, task.sent, queueOf(first)), 1);
+            } else if (PendingBatchSend.supportsMessage(first)) {
+                attemptSend(task, PendingBatchSend.request(simulation, task.sent, queueOf(first)), 1);
             } else {
-                attempt(task, 1, false);
+                attemptSend(task, 1, false);
             }
         }
     }
 
     /** Resends the same bytes. The connection also retries, so an error says nothing about earlier attempts. */
-    private void attempt(Task task, ProduceRequest batch, int tries) {
+    private void attemptSend(Task task, ProduceRequest batch, int tries) {
         Runnable again = () -> {
             if (tries < ATTEMPTS_MAX) {
-                schedule(random.nextLong(VirtualTime.SECOND), () -> attempt(task, batch, tries + 1));
+                schedule(random.nextLong(VirtualTime.SECOND), () -> attemptSend(task, batch, tries + 1));
             } else {
                 retry(task, tries, true);
             }
@@ -182,7 +182,7 @@ final class Producer extends ClientProcess {
         for (int i = 0; i < task.sent.size(); i++) {
             SentMessage sent = task.sent.get(i);
             simulation.checker().onStored(sent.id(), -1);
-            String handle = RecallHandleCodec.text(
+            String handle = RecallHandleCodec.encode(
                     "g1",
                     stored.getTopicId(),
                     PendingBatchSend.dueMillis(simulation, sent),
@@ -193,7 +193,7 @@ final class Producer extends ClientProcess {
                     .setRecallHandle(handle)
                     .build();
             if (!together) {
-                schedule(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.followUp, entry));
+                schedule(random.nextLong(2 * VirtualTime.SECOND), () -> runFollowUp(sent, task.followUp, entry));
             } else if (random.nextInt(3) == 0) {
                 // Another thread ends one of them at about the same time, either way.
                 schedule(
@@ -209,7 +209,7 @@ final class Producer extends ClientProcess {
                     .setCommit(task.followUp == FollowUp.COMMIT)
                     .build();
             schedule(random.nextLong(VirtualTime.SECOND), () -> {
-                task.sent.forEach(sent -> simulation.checker().onEndRequested(sent.id(), run.getCommit()));
+                task.sent.forEach(sent -> simulation.checker().onTransactionEndRequested(sent.id(), run.getCommit()));
                 tryEndTransaction(task.sent, run);
             });
         }
@@ -242,7 +242,7 @@ final class Producer extends ClientProcess {
                 again);
     }
 
-    private void attempt(Task task, int tries, boolean unknown) {
+    private void attemptSend(Task task, int tries, boolean unknown) {
         call(
                 "SendMessage",
                 SendMessageRequest.newBuilder()
@@ -258,7 +258,9 @@ final class Producer extends ClientProcess {
                             SentMessage sent = task.sent.get(i);
                             SendResultEntry entry = response.getEntries(i);
                             simulation.checker().onStored(sent.id(), entry.getOffset());
-                            schedule(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.followUp, entry));
+                            schedule(
+                                    random.nextLong(2 * VirtualTime.SECOND),
+                                    () -> runFollowUp(sent, task.followUp, entry));
                         }
                         sendNext();
                     } else {
@@ -277,7 +279,7 @@ final class Producer extends ClientProcess {
 
     private void retry(Task task, int tries, boolean unknown) {
         if (tries < ATTEMPTS_MAX) {
-            schedule(random.nextLong(VirtualTime.SECOND), () -> attempt(task, tries + 1, unknown));
+            schedule(random.nextLong(VirtualTime.SECOND), () -> attemptSend(task, tries + 1, unknown));
             return;
         }
         for (SentMessage sent : task.sent) {
@@ -291,7 +293,8 @@ final class Producer extends ClientProcess {
     }
 
     private int queueOf(SentMessage sent) {
-        return Math.floorMod(sent.id().hashCode(), queues.computeIfAbsent(sent.topic(), simulation::queues));
+        return Math.floorMod(
+                sent.id().hashCode(), queueCountsByTopic.computeIfAbsent(sent.topic(), simulation::queueCountOf));
     }
 
     private Message message(SentMessage sent) {
@@ -311,7 +314,7 @@ final class Producer extends ClientProcess {
                     .setDeliveryTimestamp(
                             Timestamp.newBuilder().setSeconds(at / 1000).setNanos((int) (at % 1000) * 1_000_000));
         }
-        if (sent.half()) {
+        if (sent.isHalfMessage()) {
             system.setMessageType(MessageType.TRANSACTION);
         }
         return Message.newBuilder()
@@ -322,15 +325,15 @@ final class Producer extends ClientProcess {
                 .build();
     }
 
-    private void then(SentMessage sent, FollowUp then, SendResultEntry stored) {
+    private void runFollowUp(SentMessage sent, FollowUp then, SendResultEntry stored) {
         switch (then) {
             case NOTHING, FORGET -> {}
             case COMMIT -> endTransaction(sent, stored.getTransactionId(), true);
             case COMMIT_LATE -> {
                 Runnable commit = () -> endTransaction(sent, stored.getTransactionId(), true);
-                undecidedIds.add(sent.id());
+                undecidedTransactionIds.add(sent.id());
                 schedule(10 * MINUTE_NANOS + random.nextLong(MINUTE_NANOS), () -> {
-                    undecidedIds.remove(sent.id());
+                    undecidedTransactionIds.remove(sent.id());
                     commit.run();
                     schedule(random.nextLong(MINUTE_NANOS), commit);
                 });
@@ -349,12 +352,12 @@ final class Producer extends ClientProcess {
                         () -> recall(sent, stored.getRecallHandle()));
             case END_BOTH_WAYS -> {
                 String transaction = stored.getTransactionId();
-                schedule(random.nextLong(RACE_NANOS), () -> endTransaction(sent, transaction, true));
-                schedule(random.nextLong(RACE_NANOS), () -> {
+                schedule(random.nextLong(RACING_REQUEST_JITTER_NANOS), () -> endTransaction(sent, transaction, true));
+                schedule(random.nextLong(RACING_REQUEST_JITTER_NANOS), () -> {
                     if (random.nextBoolean()) {
                         endTransaction(sent, transaction, false);
                     } else {
-                        simulation.checker().onEndRequested(sent.id(), false);
+                        simulation.checker().onTransactionEndRequested(sent.id(), false);
                         tryToRecall(
                                 sent,
                                 transaction,
@@ -371,13 +374,13 @@ final class Producer extends ClientProcess {
         }
     }
 
-    boolean isDecided(String id) {
-        return !undecidedIds.contains(id);
+    boolean isTransactionDecided(String id) {
+        return !undecidedTransactionIds.contains(id);
     }
 
     /** Again until the answer is known: that may be told as often as anybody likes. */
     void endTransaction(SentMessage sent, String transaction, boolean commit) {
-        simulation.checker().onEndRequested(sent.id(), commit);
+        simulation.checker().onTransactionEndRequested(sent.id(), commit);
         tryEndTransaction(sent, transaction, commit);
     }
 

@@ -16,7 +16,7 @@ final class PullConsumer extends ClientProcess {
     private static final long RPC_TIMEOUT_NANOS = 8 * VirtualTime.SECOND;
 
     private final String topic;
-    private int queues;
+    private int queueCount;
 
     PullConsumer(BrokerSimulation simulation, String name, String topic, SplittableRandom random) {
         super(simulation, name, random);
@@ -40,8 +40,8 @@ final class PullConsumer extends ClientProcess {
     /** Some are added while it reads. */
     private void discoverQueues() {
         if (simulation.topicExists(topic)) {
-            for (int now = simulation.queues(topic); queues < now; queues++) {
-                pull(queues, 0);
+            for (int now = simulation.queueCountOf(topic); queueCount < now; queueCount++) {
+                pull(queueCount, 0);
             }
         }
         schedule(10 * VirtualTime.SECOND, this::discoverQueues);
@@ -56,7 +56,7 @@ final class PullConsumer extends ClientProcess {
                                 .setTopic(resource(topic))
                                 .setId(queueId))
                         .setOffset(from)
-                        .setFilterExpression(tags("*"))
+                        .setFilterExpression(tagFilter("*"))
                         .setBatchSize(1 + random.nextInt(16))
                         .setLongPollingTimeout(duration(POLL_MILLIS))
                         .build(),

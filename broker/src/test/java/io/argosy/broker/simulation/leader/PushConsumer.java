@@ -27,32 +27,32 @@ final class PushConsumer extends ReadingClient {
 
     private static final int BATCH_SIZE = 32;
     private static final long POLL_MILLIS = 10_000;
-    private static final int ASSIGNMENTS_IN_ORDER = 3;
-    private static final long WORK_MILLIS_MAX = 1_000;
+    private static final int FIFO_ASSIGNMENT_COUNT = 3;
+    private static final long PROCESSING_MILLIS_MAX = 1_000;
     private static final int SLOW_MESSAGES_MAX = 3;
 
     private final String language;
-    private final long workMillis;
+    private final long processingMillis;
     private final boolean renewsLeases;
     private final Map<String, LeaseRenewer> renewers = new HashMap<>();
     private boolean inOrder;
-    private long attempts;
+    private long receiveAttemptCount;
     private int processedCount;
-    private int slowMessages;
+    private int slowMessageCount;
 
-    /** @param workMillis on one message, about */
+    /** @param processingMillis on one message, about */
     PushConsumer(
             BrokerSimulation simulation,
             String name,
             String group,
             Map<String, String> expressions,
             String language,
-            long workMillis,
+            long processingMillis,
             SplittableRandom random) {
         super(simulation, name, group, expressions, random);
         this.renewsLeases = language.equals(ARGOSY_LANGUAGE);
         this.language = renewsLeases ? "JAVA" : language;
-        this.workMillis = workMillis;
+        this.processingMillis = processingMillis;
     }
 
     @Override
@@ -67,19 +67,20 @@ final class PushConsumer extends ReadingClient {
 
     @Override
     String describeBehavior() {
-        return "push, " + (renewsLeases ? ARGOSY_LANGUAGE : language) + ", works for " + workMillis + " ms at first";
+        return "push, " + (renewsLeases ? ARGOSY_LANGUAGE : language) + ", works for " + processingMillis
+                + " ms at first";
     }
 
     @Override
     long leaseMillisMax(String topic) {
         return renewsLeases && simulation.script().hasAckTimeouts()
-                ? LeaseRenewalTerms.LEASE.toMillis()
+                ? LeaseRenewalTerms.LEASE_DURATION.toMillis()
                 : simulation.script().ackTimeoutMillis(group, topic);
     }
 
     private long leaseMillisMin(String topic) {
         return renewsLeases
-                ? LeaseRenewalTerms.LEASE.toMillis()
+                ? LeaseRenewalTerms.LEASE_DURATION.toMillis()
                 : simulation.script().ackTimeoutMillis(group, topic);
     }
 
@@ -90,13 +91,13 @@ final class PushConsumer extends ReadingClient {
     @Override
     void start() {
         // It learns that once, from the settings of its first connection.
-        inOrder = language.equals("JAVA") && filtersByTopic.keySet().stream().anyMatch(simulation::knownToBeInOrder);
+        inOrder = language.equals("JAVA") && filtersByTopic.keySet().stream().anyMatch(simulation::isKnownFifoTopic);
         super.start();
         if (simulation.script().hasAckTimeouts()) {
-            simulation.checker().mayAcknowledgeLate(name);
+            simulation.checker().allowLateAcks(name);
         }
         for (String topic : filtersByTopic.keySet()) {
-            int assignments = simulation.knownToBeInOrder(topic) ? ASSIGNMENTS_IN_ORDER : 1;
+            int assignments = simulation.isKnownFifoTopic(topic) ? FIFO_ASSIGNMENT_COUNT : 1;
             for (int i = 0; i < assignments; i++) {
                 int assignment = i;
                 schedule(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttemptId()));
@@ -105,12 +106,12 @@ final class PushConsumer extends ReadingClient {
     }
 
     private String nextAttemptId() {
-        return name + "-" + ++attempts;
+        return name + "-" + ++receiveAttemptCount;
     }
 
     /** Only Java clients retry a failed poll with its attempt id. The bound on redelivery must not depend on that. */
     private boolean repeatsAttemptId() {
-        return language.equals("JAVA") && !(renewsLeases && attempts % 2 == 0);
+        return language.equals("JAVA") && !(renewsLeases && receiveAttemptCount % 2 == 0);
     }
 
     private void poll(String topic, int assignment, String attempt) {
@@ -155,10 +156,10 @@ final class PushConsumer extends ReadingClient {
     }
 
     /** Only the first message and a few slow ones may take long, so that a history ends. */
-    private long workNanos(Message message) {
+    private long processingNanos(Message message) {
         boolean slow = processedCount++ == 0
-                || (idOf(message).endsWith(BrokerSimulation.SLOW_SUFFIX) && slowMessages++ < SLOW_MESSAGES_MAX);
-        long millis = slow ? workMillis : Math.min(workMillis, WORK_MILLIS_MAX);
+                || (idOf(message).endsWith(BrokerSimulation.SLOW_SUFFIX) && slowMessageCount++ < SLOW_MESSAGES_MAX);
+        long millis = slow ? processingMillis : Math.min(processingMillis, PROCESSING_MILLIS_MAX);
         return (millis / 2 + random.nextLong(millis + 1)) * VirtualTime.MILLI;
     }
 
@@ -168,7 +169,7 @@ final class PushConsumer extends ReadingClient {
             return;
         }
         Runnable finished = () -> renewer(topic).remove(message);
-        schedule(workNanos(message), () -> {
+        schedule(processingNanos(message), () -> {
             if (simulation.failsConsumer(idOf(message))) {
                 simulation.checker().onNack(name, idOf(message), handleOf(message));
                 changeInvisibleDuration(topic, message, 1_000, finished);
@@ -195,14 +196,14 @@ final class PushConsumer extends ReadingClient {
             renewer(topic).remove(message);
             processInOrder(topic, messages, next + 1, 1);
         };
-        schedule(workNanos(message), () -> {
+        schedule(processingNanos(message), () -> {
             if (!simulation.failsConsumer(idOf(message))) {
                 acknowledge(topic, message, goOn);
                 return;
             }
             simulation.checker().onFailure(name, idOf(message));
             int delivered = message.getSystemProperties().getDeliveryAttempt();
-            if (delivered - 1 + attempt >= simulation.attempts(group)) {
+            if (delivered - 1 + attempt >= simulation.attemptsMaxOf(group)) {
                 simulation.checker().onDeadLetterRequested(name, idOf(message));
                 forwardToDlq(topic, message, goOn);
             } else {
@@ -221,7 +222,7 @@ final class PushConsumer extends ReadingClient {
                         .setReceiptHandle(handleOf(message))
                         .setMessageId(idOf(message))
                         .setDeliveryAttempt(message.getSystemProperties().getDeliveryAttempt())
-                        .setMaxDeliveryAttempts(simulation.attempts(group))
+                        .setMaxDeliveryAttempts(simulation.attemptsMaxOf(group))
                         .build(),
                 ForwardMessageToDeadLetterQueueResponse.parser(),
                 3 * VirtualTime.SECOND,

@@ -55,7 +55,7 @@ abstract class ReadingClient extends ClientProcess {
     /** Whether it acknowledges each message atomically with an output message. */
     private boolean sendsAtomically;
 
-    private int outputCount;
+    private int atomicOutputCount;
 
     ReadingClient(
             BrokerSimulation simulation,
@@ -75,7 +75,7 @@ abstract class ReadingClient extends ClientProcess {
     /** Returns the documented maximum time until the messages of a lost response are redelivered. */
     abstract long leaseMillisMax(String topic);
 
-    ReadingClient sendingAtomically(boolean atomically) {
+    ReadingClient withAtomicSends(boolean atomically) {
         sendsAtomically = atomically;
         return this;
     }
@@ -143,16 +143,16 @@ abstract class ReadingClient extends ClientProcess {
                         .setMessageQueue(MessageQueue.newBuilder()
                                 .setTopic(resource(topic))
                                 .setId(queueId))
-                        .setFilterExpression(tags(filtersByTopic.getOrDefault(topic, "*")))
+                        .setFilterExpression(tagFilter(filtersByTopic.getOrDefault(topic, "*")))
                         .setLongPollingTimeout(duration(pollMillis))
                         .build(),
                 ReceiveMessageResponse.parser(),
                 timeoutNanos,
                 responses -> {
-                    responseIsLate = arrivedMillis >= stopsMillis - LATE_RESPONSE_MILLIS
+                    responseIsLate = responseArrivalMillis >= stopsMillis - LATE_RESPONSE_MILLIS
                             || simulation.time().millis() >= stopsMillis - TRANSIT_MILLIS;
-                    if (isServed(responses)) {
-                        simulation.checker().onPolled(name, topic, polledMillis, arrivedMillis);
+                    if (isSuccessfulPoll(responses)) {
+                        simulation.checker().onPolled(name, topic, polledMillis, responseArrivalMillis);
                     }
                     heard.accept(responses);
                 },
@@ -167,9 +167,9 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void onArrived(Object response) {
+    void onResponseArrived(Object response) {
         if (response instanceof ReceiveMessageResponse received && received.hasMessage()) {
-            simulation.checker().onArrived(name, idOf(received.getMessage()));
+            simulation.checker().onMessageArrived(name, idOf(received.getMessage()));
         }
     }
 
@@ -182,7 +182,7 @@ abstract class ReadingClient extends ClientProcess {
                     .checker()
                     .onResponseSent(
                             name,
-                            handles(messages(responses)),
+                            receiptHandlesOf(messages(responses)),
                             connectionIsOpen ? leaseMillis : Math.min(leaseMillis, SHORTENED_LEASE_MILLIS));
         }
     }
@@ -191,10 +191,10 @@ abstract class ReadingClient extends ClientProcess {
     void onResponseDropped(List<?> responses) {
         simulation
                 .checker()
-                .onResponseDropped(name, handles(messages(responses)).keySet());
+                .onResponseDropped(name, receiptHandlesOf(messages(responses)).keySet());
     }
 
-    private static Map<String, String> handles(List<Message> messages) {
+    private static Map<String, String> receiptHandlesOf(List<Message> messages) {
         Map<String, String> handles = new LinkedHashMap<>();
         messages.forEach(message -> handles.put(idOf(message), handleOf(message)));
         return handles;
@@ -210,8 +210,8 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     void recordDelivery(List<Message> messages, long untilMillis) {
-        Map<String, String> handles = handles(messages);
-        simulation.checker().onDelivered(name, arrivedMillis, handles, untilMillis);
+        Map<String, String> handles = receiptHandlesOf(messages);
+        simulation.checker().onDelivered(name, responseArrivalMillis, handles, untilMillis);
         messages.forEach(message -> simulation
                 .checker()
                 .checkDeliveryAttempt(
@@ -234,7 +234,7 @@ abstract class ReadingClient extends ClientProcess {
         simulation.checker().onAckSent(name, idOf(message), handleOf(message));
         if (sendsAtomically) {
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
-                    .addMessages(AtomicOutputs.of(name + "-out" + ++outputCount, group, idOf(message)))
+                    .addMessages(AtomicOutputs.of(name + "-out" + ++atomicOutputCount, group, idOf(message)))
                     .addSettled(SettledMessage.newBuilder()
                             .setGroup(group)
                             .setTopic(topic)
@@ -316,12 +316,12 @@ abstract class ReadingClient extends ClientProcess {
 
     /** A response that the topic does not exist yet does not count as a read. */
     void recordResponse(String topic, List<ReceiveMessageResponse> responses) {
-        if (isServed(responses)) {
+        if (isSuccessfulPoll(responses)) {
             simulation.checker().onFirstResponse(name, topic);
         }
     }
 
-    private static boolean isServed(List<ReceiveMessageResponse> responses) {
+    private static boolean isSuccessfulPoll(List<ReceiveMessageResponse> responses) {
         Status status = responses.get(0).getStatus();
         return status.getCode() == Code.OK
                 || (status.getCode() == Code.MESSAGE_NOT_FOUND

@@ -37,15 +37,15 @@ final class ReplicaLog implements RaftNode {
                     .mapToObj(ReplicaId::new)
                     .map(id -> new RaftMember(id, storeIdOf(id)))
                     .toList());
-    private static final int RUN_ENTRIES_MAX = 32;
+    private static final int APPLY_BATCH_ENTRIES_MAX = 32;
     private static final int CACHED_ENTRIES = 64;
     /** Entries are trimmed by whole files. */
     private static final int ENTRIES_PER_FILE = 16;
     /** A leader that reaches no majority gives up after so long. */
     private static final long QUORUM_TIMEOUT_NANOS = 1_500 * VirtualTime.MILLI;
 
-    /** @param alone no other replica has it */
-    record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean alone) {}
+    /** @param unreplicated no other replica has it */
+    record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean unreplicated) {}
 
     private record Read(long index, CompletableFuture<Long> response) {}
 
@@ -61,12 +61,12 @@ final class ReplicaLog implements RaftNode {
     private long appliedIndex;
     private long firstIndex;
     private boolean applying;
-    private boolean setRejectsWrites;
-    private long silentSinceNanos = -1;
+    private boolean rejectsWrites;
+    private long noContactSinceNanos = -1;
 
-    private List<Proposal> uncommitted = new ArrayList<>();
+    private List<Proposal> uncommittedProposals = new ArrayList<>();
     private boolean commitScheduled;
-    private final Map<Long, Proposal> unapplied = new HashMap<>();
+    private final Map<Long, Proposal> unappliedProposals = new HashMap<>();
     private final List<Read> reads = new ArrayList<>();
 
     @SuppressWarnings("NullAway.Init")
@@ -116,15 +116,16 @@ final class ReplicaLog implements RaftNode {
         term = newTerm;
         role = RaftRole.LEADER;
         leader = Optional.of(machine().id());
-        silentSinceNanos = -1;
+        noContactSinceNanos = -1;
         // The surviving entries of this replica's earlier term are in the log now.
-        uncommitted.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(newTerm - 1)));
-        uncommitted = new ArrayList<>();
-        stateMachine.roleChanged(new RoleChange(role, term, leader));
+        uncommittedProposals.forEach(
+                proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(newTerm - 1)));
+        uncommittedProposals = new ArrayList<>();
+        stateMachine.onRoleChanged(new RoleChange(role, term, leader));
     }
 
     void becomeFollower(long newTerm, ReplicaId newLeader) {
-        silentSinceNanos = -1;
+        noContactSinceNanos = -1;
         if (newTerm > term || leader.filter(newLeader::equals).isEmpty()) {
             stepDown(newTerm, Optional.of(newLeader));
         }
@@ -132,9 +133,10 @@ final class ReplicaLog implements RaftNode {
 
     void onNoContact() {
         long now = process.nanoTime();
-        if (silentSinceNanos < 0) {
-            silentSinceNanos = now;
-        } else if (now - silentSinceNanos > QUORUM_TIMEOUT_NANOS && (role == RaftRole.LEADER || leader.isPresent())) {
+        if (noContactSinceNanos < 0) {
+            noContactSinceNanos = now;
+        } else if (now - noContactSinceNanos > QUORUM_TIMEOUT_NANOS
+                && (role == RaftRole.LEADER || leader.isPresent())) {
             stepDown(term, Optional.empty());
         }
     }
@@ -144,19 +146,20 @@ final class ReplicaLog implements RaftNode {
         term = newTerm;
         role = RaftRole.FOLLOWER;
         leader = newLeader;
-        List<Proposal> lost = uncommitted;
-        uncommitted = new ArrayList<>();
+        List<Proposal> lost = uncommittedProposals;
+        uncommittedProposals = new ArrayList<>();
         if (!group.isLeader(this)) {
             lost.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(oldTerm)));
         } else {
             // It may be elected again, and then they are committed: kept for the group, unknown to those that asked.
             lost.forEach(proposal -> {
                 proposal.listener.accept(new ProposeResult.Indeterminate(oldTerm));
-                uncommitted.add(new Proposal(proposal.payload, proposal.crc, result -> {}, proposal.alone));
+                uncommittedProposals.add(
+                        new Proposal(proposal.payload, proposal.crc, result -> {}, proposal.unreplicated));
             });
         }
         failReads();
-        stateMachine.roleChanged(new RoleChange(role, term, leader));
+        stateMachine.onRoleChanged(new RoleChange(role, term, leader));
     }
 
     private void failReads() {
@@ -186,8 +189,8 @@ final class ReplicaLog implements RaftNode {
         commitIndex = appliedIndex;
         firstIndex = stateMachine.firstNeededIndex();
         machine().firstIndex(firstIndex);
-        List<Proposal> skipped = List.copyOf(unapplied.values());
-        unapplied.clear();
+        List<Proposal> skipped = List.copyOf(unappliedProposals.values());
+        unappliedProposals.clear();
         skipped.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(term)));
     }
 
@@ -199,29 +202,29 @@ final class ReplicaLog implements RaftNode {
     }
 
     void onCommitted(long index, Proposal proposal) {
-        unapplied.put(index, proposal);
+        unappliedProposals.put(index, proposal);
     }
 
-    List<Proposal> uncommitted() {
-        return uncommitted;
+    List<Proposal> uncommittedProposals() {
+        return uncommittedProposals;
     }
 
     List<Proposal> takeUncommitted() {
-        List<Proposal> taken = uncommitted;
-        uncommitted = new ArrayList<>();
+        List<Proposal> taken = uncommittedProposals;
+        uncommittedProposals = new ArrayList<>();
         return taken;
     }
 
     private void scheduleApply() {
         if (!applying) {
             applying = true;
-            process.run(process.machine().applyDelayNanos(random), this::apply);
+            process.runAfter(process.machine().applyDelayNanos(random), this::apply);
         }
     }
 
     private void apply() {
         applying = false;
-        long end = Math.min(commitIndex, appliedIndex + 1 + random.nextInt(RUN_ENTRIES_MAX));
+        long end = Math.min(commitIndex, appliedIndex + 1 + random.nextInt(APPLY_BATCH_ENTRIES_MAX));
         if (end <= appliedIndex) {
             return;
         }
@@ -232,7 +235,7 @@ final class ReplicaLog implements RaftNode {
         stateMachine.apply(run);
         appliedIndex = end;
         for (LogEntry entry : run) {
-            Proposal proposal = unapplied.remove(entry.index());
+            Proposal proposal = unappliedProposals.remove(entry.index());
             if (proposal != null) {
                 proposal.listener.accept(new ProposeResult.Committed(entry.index(), entry.term()));
             }
@@ -259,7 +262,7 @@ final class ReplicaLog implements RaftNode {
         } else if (machine().isLogFull()) {
             listener.accept(new ProposeResult.Busy("the disk is full"));
         } else {
-            uncommitted.add(new Proposal(payload, payloadCrc, listener, !group.reachesMajority(machine())));
+            uncommittedProposals.add(new Proposal(payload, payloadCrc, listener, !group.reachesMajority(machine())));
             scheduleCommit();
         }
     }
@@ -267,10 +270,10 @@ final class ReplicaLog implements RaftNode {
     private void scheduleCommit() {
         if (!commitScheduled) {
             commitScheduled = true;
-            process.run(group.networkDelayNanos() + random.nextLong(3 * VirtualTime.MILLI), () -> {
+            process.runAfter(group.networkDelayNanos() + random.nextLong(3 * VirtualTime.MILLI), () -> {
                 commitScheduled = false;
                 group.commit(this);
-                if (!uncommitted.isEmpty() && role == RaftRole.LEADER) {
+                if (!uncommittedProposals.isEmpty() && role == RaftRole.LEADER) {
                     scheduleCommit();
                 }
             });
@@ -287,7 +290,7 @@ final class ReplicaLog implements RaftNode {
         Read read = new Read(group.lastIndex(), response);
         Read confirming = new Read(Long.MAX_VALUE, response);
         reads.add(confirming);
-        process.run(2 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
+        process.runAfter(2 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
         return response;
     }
 
@@ -297,7 +300,7 @@ final class ReplicaLog implements RaftNode {
             return;
         }
         if (!group.isLeader(this) || !group.reachesMajority(machine())) {
-            process.run(10 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
+            process.runAfter(10 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
             return;
         }
         reads.remove(confirming);
@@ -331,7 +334,7 @@ final class ReplicaLog implements RaftNode {
                 List.of(),
                 List.of(),
                 false,
-                setRejectsWrites,
+                rejectsWrites,
                 false,
                 Optional.empty(),
                 Optional.empty());
@@ -343,7 +346,7 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public void setRejectsWrites(boolean rejects) {
-        setRejectsWrites = rejects;
+        rejectsWrites = rejects;
     }
 
     @Override
@@ -385,10 +388,10 @@ final class ReplicaLog implements RaftNode {
     public void close() {}
 
     private final class Reader implements LogReader {
-        private final long cached;
+        private final long cachedEntryCount;
 
-        Reader(long cached) {
-            this.cached = cached;
+        Reader(long cachedEntryCount) {
+            this.cachedEntryCount = cachedEntryCount;
         }
 
         @Override
@@ -397,7 +400,7 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
-        public long indexAfterBytes(long bytes) {
+        public long trimIndexToFreeBytes(long bytes) {
             long index = firstIndex;
             while (index < appliedIndex && group.bytesUpTo(index) - group.bytesUpTo(firstIndex - 1) < bytes) {
                 index++;
@@ -412,7 +415,7 @@ final class ReplicaLog implements RaftNode {
 
         @Override
         public Optional<LogEntry> cachedEntry(long index) {
-            return index >= firstIndex && index <= commitIndex && index > commitIndex - cached
+            return index >= firstIndex && index <= commitIndex && index > commitIndex - cachedEntryCount
                     ? Optional.of(group.entry(index))
                     : Optional.empty();
         }
@@ -420,7 +423,7 @@ final class ReplicaLog implements RaftNode {
         @Override
         public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
             CompletableFuture<List<LogEntry>> response = new CompletableFuture<>();
-            process.run(random.nextLong(5 * VirtualTime.MILLI), () -> {
+            process.runAfter(random.nextLong(5 * VirtualTime.MILLI), () -> {
                 try {
                     response.complete(readBlocking(fromIndex, bytesMax));
                 } catch (TrimmedException trimmed) {

@@ -25,12 +25,12 @@ record Script(
         List<TopicPlan> topics,
         List<GroupPlan> groups,
         List<Step> steps,
-        long lengthMillis,
+        long durationMillis,
         Duration retention,
         long logBytesMax) {
 
     /** Seeds that differ by a multiple of this number have the same theme, first feature level and kind of producer. */
-    static final long THEME_PERIOD = 512 * 25 * 7;
+    static final long SEEDS_PER_SCENARIO_CYCLE = 512 * 25 * 7;
 
     private static final long DEFAULT_RUN_MILLIS = 60_000;
     private static final long LONG_RUN_MILLIS = 13 * 60_000;
@@ -44,16 +44,16 @@ record Script(
     private static final int DAYS = 3;
 
     /** The focus of a seed. With uniform draws alone, bugs that need three coinciding events would rarely occur. */
-    enum Theme {
+    enum Scenario {
         NONE(40),
         /** Consumers of a group want different messages, and fail with some. */
         FILTERS(10),
         /** Transactions end while leaders change. */
         TRANSACTIONS(40),
         /** Dead letters go back to message groups that have new messages. */
-        LETTERS_GO_BACK(6),
+        REDRIVE(6),
         /** Consumers refuse some messages and end with others, and nothing else goes wrong. */
-        DEADLY_MESSAGES(8),
+        POISON_MESSAGES(8),
         /** The log is trimmed again and again while messages wait. */
         SMALL_LOG(40),
         /** Little happens for thirteen minutes, at the end of which the transactions of the first one are committed. */
@@ -80,14 +80,14 @@ record Script(
         FLOOD(12);
 
         /** One of so many messages fails always, and another one ends its consumers. */
-        final int poisonOneIn;
+        final int messagesPerPoisonMessage;
 
-        Theme(int poisonOneIn) {
-            this.poisonOneIn = poisonOneIn;
+        Scenario(int messagesPerPoisonMessage) {
+            this.messagesPerPoisonMessage = messagesPerPoisonMessage;
         }
 
         /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
-        static Theme of(long seed) {
+        static Scenario of(long seed) {
             if (seed % 32 == 6) {
                 return SMALL_LOG;
             }
@@ -115,14 +115,14 @@ record Script(
             if (seed % 4 != 3) {
                 return NONE;
             }
-            List<Theme> themes = List.of(FILTERS, TRANSACTIONS, LETTERS_GO_BACK, DEADLY_MESSAGES, LONG);
+            List<Scenario> themes = List.of(FILTERS, TRANSACTIONS, REDRIVE, POISON_MESSAGES, LONG);
             return themes.get((int) (seed / 4 % themes.size()));
         }
     }
 
     /** @param precreated before the first client comes; else its first message makes it */
     record TopicPlan(
-            String name, boolean inOrder, int queues, boolean precreated, long reserveBytes, boolean rejectsWhenFull) {
+            String name, boolean fifo, int queueCount, boolean precreated, long reserveBytes, boolean rejectsWhenFull) {
         TopicPlan(String name, boolean inOrder, int queues, boolean precreated) {
             this(name, inOrder, queues, precreated, 0, false);
         }
@@ -133,7 +133,7 @@ record Script(
      * @param ackTimeout empty for the default
      */
     record GroupPlan(
-            String name, int attempts, boolean startsAtLatest, boolean backsOff, Optional<Duration> ackTimeout) {}
+            String name, int attemptsMax, boolean startsAtLatest, boolean backsOff, Optional<Duration> ackTimeout) {}
 
     /** Something that a client, an operator or the world does. */
     record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}
@@ -143,7 +143,7 @@ record Script(
     }
 
     Script withSteps(Set<Integer> steps) {
-        return new Script(seed, Optional.of(steps), topics, groups, this.steps, lengthMillis, retention, logBytesMax);
+        return new Script(seed, Optional.of(steps), topics, groups, this.steps, durationMillis, retention, logBytesMax);
     }
 
     /**
@@ -151,8 +151,8 @@ record Script(
      * theme needs the newest level.
      */
     static int initialFeatureLevel(long seed) {
-        boolean mayBeOlder = !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD)
-                .contains(Theme.of(seed));
+        boolean mayBeOlder = !EnumSet.of(Scenario.MISTAKES, Scenario.OUTAGE, Scenario.BACKUP, Scenario.FLOOD)
+                .contains(Scenario.of(seed));
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
     }
 
@@ -162,7 +162,7 @@ record Script(
     }
 
     boolean hasFlood() {
-        return Theme.of(seed) == Theme.FLOOD;
+        return Scenario.of(seed) == Scenario.FLOOD;
     }
 
     /** Returns the number of bytes that producers add to each body, so that some backlogs exceed their share. */
@@ -179,7 +179,7 @@ record Script(
 
     /** Returns the documented lease of a push consumer that does not renew. */
     long ackTimeoutMillis(String group, String topic) {
-        boolean fifo = topics.stream().anyMatch(plan -> plan.name.equals(topic) && plan.inOrder);
+        boolean fifo = topics.stream().anyMatch(plan -> plan.name.equals(topic) && plan.fifo);
         return group(group)
                 .ackTimeout
                 .orElse(fifo || !hasAckTimeouts() ? Duration.ofHours(3) : Duration.ofMinutes(15))
@@ -188,7 +188,7 @@ record Script(
 
     /** Whether a send creates its topic. The checker cannot distinguish two topics with the same name. */
     boolean autoCreatesTopics() {
-        return Theme.of(seed) != Theme.MISTAKES;
+        return Scenario.of(seed) != Scenario.MISTAKES;
     }
 
     List<Step> selectedSteps() {
@@ -207,18 +207,18 @@ record Script(
         };
 
         private final long seed;
-        private final Theme theme;
-        private final long lengthMillis;
+        private final Scenario scenario;
+        private final long durationMillis;
         private final SplittableRandom random;
         private final List<Step> steps = new ArrayList<>();
         private final List<TopicPlan> topics = new ArrayList<>();
         private final List<GroupPlan> groups = new ArrayList<>();
-        private int messages;
+        private int messageCount;
 
         Generator(long seed) {
             this.seed = seed;
-            this.theme = Theme.of(seed);
-            this.lengthMillis = switch (theme) {
+            this.scenario = Scenario.of(seed);
+            this.durationMillis = switch (scenario) {
                 case LONG -> LONG_RUN_MILLIS;
                 case OUTAGE -> OUTAGE_MILLIS;
                 case LEASES -> LEASE_RUN_MILLIS;
@@ -230,89 +230,94 @@ record Script(
         }
 
         Script generate() {
-            switch (theme) {
+            switch (scenario) {
                 case NONE -> {
                     for (int i = 0; i <= random.nextInt(2); i++) {
                         topics.add(new TopicPlan(
                                 "t" + (i + 1), random.nextBoolean(), 1 + random.nextInt(3), random.nextInt(4) > 0));
                     }
                     for (int i = 0; i <= random.nextInt(2); i++) {
-                        group("g" + (i + 1), 2 + random.nextInt(3), random.nextInt(4) == 0);
+                        addGroup("g" + (i + 1), 2 + random.nextInt(3), random.nextInt(4) == 0);
                     }
                 }
-                case FILTERS, DEADLY_MESSAGES, DAYS, MISTAKES -> addSingleTopicAndGroup(random.nextInt(4) == 0);
+                case FILTERS, POISON_MESSAGES, DAYS, MISTAKES -> addSingleTopicAndGroup(random.nextInt(4) == 0);
                 case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> addSingleTopicAndGroup(false);
                 case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
-                case LETTERS_GO_BACK -> addSingleTopicAndGroup(true);
+                case REDRIVE -> addSingleTopicAndGroup(true);
                 case FLOOD -> addQuietTopics();
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
                     groups.add(new GroupPlan("g1", 10 + random.nextInt(60), false, true, Optional.empty()));
                 }
             }
-            consumers();
-            if (theme == Theme.FLOOD) {
+            addConsumers();
+            if (scenario == Scenario.FLOOD) {
                 // Added after the consumers were drawn, so that it has no consumer group.
                 topics.add(new TopicPlan("t3", false, 1 + random.nextInt(2), true));
                 addFlood();
             }
             messages();
-            if (theme == Theme.OUTAGE) {
+            if (scenario == Scenario.OUTAGE) {
                 addOutage();
-            } else if (theme == Theme.TRANSACTIONS || (theme != Theme.DEADLY_MESSAGES && random.nextInt(3) > 0)) {
+            } else if (scenario == Scenario.TRANSACTIONS
+                    || (scenario != Scenario.POISON_MESSAGES && random.nextInt(3) > 0)) {
                 addFaults();
             }
-            if (theme == Theme.STALE_LEADER) {
+            if (scenario == Scenario.STALE_LEADER) {
                 addStaleLeaderSteps();
             }
-            if (theme == Theme.BACKUP) {
+            if (scenario == Scenario.BACKUP) {
                 addBackupSteps();
             }
             addOperatorSteps();
-            for (int day = 1; theme == Theme.DAYS && day < DAYS; day++) {
+            for (int day = 1; scenario == Scenario.DAYS && day < DAYS; day++) {
                 long nightMillis = DAY_MILLIS * (day - 1) + LONG_RUN_MILLIS;
-                add(
+                addStep(
                         nightMillis,
                         "consumers end for the night",
                         (simulation, random) -> simulation.terminateConsumers(random));
-                add(DAY_MILLIS * day, "consumers begin again", (simulation, random) -> simulation.startConsumers());
+                addStep(DAY_MILLIS * day, "consumers begin again", (simulation, random) -> simulation.startConsumers());
             }
             long logBytesMax = random.nextInt(8) == 0 ? 30_000 + random.nextInt(30_000) : Long.MAX_VALUE / 4;
-            if (theme == Theme.SMALL_LOG) {
+            if (scenario == Scenario.SMALL_LOG) {
                 logBytesMax = 7_000L + random.nextInt(5_000);
             }
-            if (theme == Theme.BACKUP && random.nextInt(3) > 0) {
+            if (scenario == Scenario.BACKUP && random.nextInt(3) > 0) {
                 logBytesMax = 16_000L + random.nextInt(16_000);
             }
-            if (theme == Theme.FLOOD) {
+            if (scenario == Scenario.FLOOD) {
                 logBytesMax = 250_000L + random.nextInt(100_000);
             }
-            if (theme != Theme.OUTAGE && random.nextInt(3) == 0) {
-                add(
+            if (scenario != Scenario.OUTAGE && random.nextInt(3) == 0) {
+                addStep(
                         randomTime(),
                         "a clock is wrong",
                         (simulation, random) -> simulation.skewClock(simulation.anyMachine(random), random));
             }
             // A pull consumer would receive a redriven message again.
-            if (theme != Theme.LETTERS_GO_BACK && theme != Theme.BACKUP && random.nextInt(3) == 0) {
+            if (scenario != Scenario.REDRIVE && scenario != Scenario.BACKUP && random.nextInt(3) == 0) {
                 String topic = topics.get(random.nextInt(topics.size())).name;
-                add(
+                addStep(
                         randomTime(),
                         "L1 pulls from " + topic,
                         (simulation, random) -> simulation.startPullConsumer("L1", topic, random));
             }
             if (initialFeatureLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
-                add(randomTime(), "the feature level rises", (simulation, random) -> simulation.raiseFeatureLevel());
+                addStep(
+                        randomTime(),
+                        "the feature level rises",
+                        (simulation, random) -> simulation.raiseFeatureLevel());
             }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
-            Duration retention = theme == Theme.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
-            return new Script(seed, Optional.empty(), topics, groups, steps, lengthMillis, retention, logBytesMax);
+            Duration retention =
+                    scenario == Scenario.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
+            return new Script(seed, Optional.empty(), topics, groups, steps, durationMillis, retention, logBytesMax);
         }
 
         /** One topic and one group. */
         private void addSingleTopicAndGroup(boolean inOrder) {
             topics.add(new TopicPlan("t1", inOrder, 1 + random.nextInt(3), true));
-            group("g1", 2 + random.nextInt(2), false);
+            addGroup("g1", 2 + random.nextInt(2), false);
         }
 
         /** One topic that usually has default settings, and one that rejects sends at its reserve. */
@@ -320,87 +325,90 @@ record Script(
             long reserveBytes = random.nextInt(4) == 0 ? 1_000L + random.nextInt(5_000) : 0;
             topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true, reserveBytes, false));
             topics.add(new TopicPlan("t2", false, 1 + random.nextInt(3), true, 2_000L + random.nextInt(8_000), true));
-            group("g1", 2, false);
-            group("g2", 2, false);
+            addGroup("g1", 2, false);
+            addGroup("g2", 2, false);
         }
 
         private void addFlood() {
-            add(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
+            addStep(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
             long stopMillis = 4_000 + random.nextLong(FLOOD_MILLIS / 2);
-            add(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
+            addStep(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
             if (random.nextBoolean()) {
-                add(
+                addStep(
                         stopMillis + random.nextLong(FLOOD_MILLIS - stopMillis),
                         "the consumers begin again",
                         (simulation, random) -> simulation.startConsumers());
             }
             for (int i = random.nextInt(4); i > 0; i--) {
-                add(
-                        faultTime(),
+                addStep(
+                        randomFaultTime(),
                         "a fault interrupts the next saving",
-                        (simulation, random) -> simulation.interruptSaving(random));
+                        (simulation, random) -> simulation.interruptUnreadMessageSave(random));
             }
             if (random.nextBoolean()) {
-                add(
-                        faultTime(),
+                addStep(
+                        randomFaultTime(),
                         "a replica misses a trim",
-                        (simulation, random) -> simulation.keepDownBeyondTheLog(random));
+                        (simulation, random) -> simulation.killReplicaUntilSnapshotNeeded(random));
             }
             if (random.nextInt(3) == 0) {
-                add(faultTime(), "all replicas lose power", (simulation, random) -> simulation.losePower(random));
+                addStep(
+                        randomFaultTime(),
+                        "all replicas lose power",
+                        (simulation, random) -> simulation.losePower(random));
             }
             if (random.nextInt(4) == 0) {
-                add(
-                        faultTime(),
+                addStep(
+                        randomFaultTime(),
                         "the leader proposes an unchecked trim",
-                        (simulation, random) -> simulation.trimUnchecked());
+                        (simulation, random) -> simulation.proposeUnsafeTrim());
             }
         }
 
-        private long faultTime() {
-            return theme == Theme.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : randomTime();
+        private long randomFaultTime() {
+            return scenario == Scenario.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : randomTime();
         }
 
-        private void group(String name, int attempts, boolean latest) {
+        private void addGroup(String name, int attempts, boolean latest) {
             boolean hasTimeout = initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level() && random.nextInt(4) > 0;
             Duration timeout = Duration.ofSeconds(random.nextInt(3) == 0 ? 300 : 30L + random.nextInt(30));
             groups.add(new GroupPlan(
                     name, attempts, latest, false, Optional.of(timeout).filter(any -> hasTimeout)));
         }
 
-        private void add(long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {
+        private void addStep(long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {
             steps.add(new Step(steps.size() + 1, atMillis, description, action));
         }
 
         private long randomTime() {
-            return theme == Theme.DAYS
+            return scenario == Scenario.DAYS
                     ? random.nextInt(DAYS) * DAY_MILLIS + random.nextLong(DEFAULT_RUN_MILLIS)
-                    : random.nextLong(lengthMillis);
+                    : random.nextLong(durationMillis);
         }
 
         /** Returns a time at which producers send. Some themes send only in their first minute. */
         private long randomSendTime() {
-            return switch (theme) {
+            return switch (scenario) {
                 case LONG, OUTAGE, LEASES -> random.nextLong(DEFAULT_RUN_MILLIS);
                 default -> randomTime();
             };
         }
 
-        private void consumers() {
+        private void addConsumers() {
             int number = 0;
-            boolean filters = theme == Theme.FILTERS || random.nextInt(3) == 0;
+            boolean filters = scenario == Scenario.FILTERS || random.nextInt(3) == 0;
             for (GroupPlan group : groups) {
                 for (int i = 0; i <= random.nextInt(3); i++) {
                     String name = "C" + ++number;
                     TopicPlan topic = topics.get(random.nextInt(topics.size()));
                     String tags = filters ? List.of("*", "a", "a || b", "b").get(random.nextInt(4)) : "*";
-                    boolean push = random.nextInt(theme == Theme.LEASES ? 6 : 3) > 0;
+                    boolean push = random.nextInt(scenario == Scenario.LEASES ? 6 : 3) > 0;
                     String language = LANGUAGES[random.nextInt(LANGUAGES.length)];
-                    long work = workMillis();
-                    boolean atomic = random.nextInt(theme == Theme.LEASES ? 3 : 8) == 0;
+                    long work = randomProcessingMillis();
+                    boolean atomic = random.nextInt(scenario == Scenario.LEASES ? 3 : 8) == 0;
                     int batch = 1 + random.nextInt(16);
                     long begins = random.nextInt(3) == 0 ? randomTime() : random.nextInt(3_000);
-                    add(
+                    addStep(
                             begins,
                             name + " begins",
                             (simulation, random) -> simulation.startConsumer(
@@ -422,80 +430,81 @@ record Script(
                                                             batch,
                                                             Math.min(work, 1_000),
                                                             more))
-                                            .sendingAtomically(atomic),
+                                            .withAtomicSends(atomic),
                                     random));
-                    for (int drops = dropPeriodCount(); drops > 0; drops--) {
-                        add(
+                    for (int drops = responseDropPeriodCount(); drops > 0; drops--) {
+                        addStep(
                                 randomSendTime(),
                                 "responses to " + name + " are dropped",
                                 (simulation, random) ->
                                         simulation.client(name).ifPresent(client -> client.dropResponses(random)));
                     }
-                    while (theme != Theme.DEADLY_MESSAGES && random.nextInt(theme == Theme.LEASES ? 3 : 2) == 0) {
+                    while (scenario != Scenario.POISON_MESSAGES
+                            && random.nextInt(scenario == Scenario.LEASES ? 3 : 2) == 0) {
                         addClientFaults(
                                 name,
-                                theme == Theme.DAYS
+                                scenario == Scenario.DAYS
                                         ? randomTime()
-                                        : begins + random.nextLong(lengthMillis - begins + 1));
+                                        : begins + random.nextLong(durationMillis - begins + 1));
                     }
                 }
             }
         }
 
         /** Returns the time that a push consumer needs for its first message. */
-        private long workMillis() {
-            if (theme == Theme.LEASES && random.nextInt(3) > 0) {
+        private long randomProcessingMillis() {
+            if (scenario == Scenario.LEASES && random.nextInt(3) > 0) {
                 return 30_000L + random.nextInt(random.nextInt(3) == 0 ? 150_000 : 50_000);
             }
             return random.nextInt(8) == 0 ? 35_000 : 1L + random.nextInt(1_000);
         }
 
         /** Returns the number of periods in which responses to a client are dropped. */
-        private int dropPeriodCount() {
-            return switch (theme) {
+        private int responseDropPeriodCount() {
+            return switch (scenario) {
                 case LEASES -> random.nextInt(4);
-                case OUTAGE, DEADLY_MESSAGES -> 0;
+                case OUTAGE, POISON_MESSAGES -> 0;
                 default -> random.nextInt(4) == 0 ? 1 : 0;
             };
         }
 
         private void addStaleLeaderSteps() {
             for (int i = 0; i < 4; i++) {
-                add(
+                addStep(
                         randomTime(),
                         "the leader is slow",
                         (simulation, random) -> simulation
                                 .leaderMachine()
                                 .ifPresent(machine -> machine.slowDown(random.nextLong(10 * VirtualTime.SECOND))));
             }
-            add(
+            addStep(
                     randomTime(),
                     "the leader proposes an unchecked trim",
-                    (simulation, random) -> simulation.trimUnchecked());
+                    (simulation, random) -> simulation.proposeUnsafeTrim());
         }
 
         private void addClientFaults(String name, long atMillis) {
             // Delayed responses would look like too many backoff probes.
-            switch (random.nextInt(theme == Theme.OUTAGE ? 2 : 5)) {
+            switch (random.nextInt(scenario == Scenario.OUTAGE ? 2 : 5)) {
                 case 0 ->
-                    add(
+                    addStep(
                             atMillis,
                             name + " dies",
                             (simulation, random) -> simulation.restartClient(name, false, random));
                 case 1 ->
-                    add(
+                    addStep(
                             atMillis,
                             name + " leaves",
                             (simulation, random) -> simulation.restartClient(name, true, random));
                 case 2 ->
-                    add(
+                    addStep(
                             atMillis,
                             name + " stands still",
                             (simulation, random) -> simulation
                                     .client(name)
                                     .ifPresent(client -> client.pause(random.nextLong(20 * VirtualTime.SECOND))));
                 case 3 ->
-                    add(
+                    addStep(
                             atMillis,
                             name + " loses its connection",
                             (simulation, random) -> simulation.client(name).ifPresent(client -> {
@@ -503,7 +512,7 @@ record Script(
                                 client.disconnect();
                             }));
                 default ->
-                    add(
+                    addStep(
                             atMillis,
                             name + " gets answers late",
                             (simulation, random) -> simulation.client(name).ifPresent(client -> {
@@ -515,17 +524,18 @@ record Script(
         }
 
         private void messages() {
-            int count = (theme == Theme.FLOOD ? 40 : 5) + random.nextInt(60);
-            String harmful = theme == Theme.LEASES
+            int count = (scenario == Scenario.FLOOD ? 40 : 5) + random.nextInt(60);
+            String harmful = scenario == Scenario.LEASES
                     ? BrokerSimulation.SLOW_SUFFIX
-                    : theme == Theme.FLOOD ? BrokerSimulation.FAILURE_SUFFIX : BrokerSimulation.CRASH_SUFFIX;
-            boolean ends = theme == Theme.TRANSACTIONS
-                    || theme == Theme.LONG
-                    || theme == Theme.SMALL_LOG
-                    || theme == Theme.STALE_LEADER;
-            boolean backsOff = ends || theme == Theme.DAYS || theme == Theme.MISTAKES || random.nextInt(3) == 0;
-            for (int drops = dropPeriodCount(); drops > 0; drops--) {
-                add(
+                    : scenario == Scenario.FLOOD ? BrokerSimulation.FAILURE_SUFFIX : BrokerSimulation.CRASH_SUFFIX;
+            boolean ends = scenario == Scenario.TRANSACTIONS
+                    || scenario == Scenario.LONG
+                    || scenario == Scenario.SMALL_LOG
+                    || scenario == Scenario.STALE_LEADER;
+            boolean backsOff =
+                    ends || scenario == Scenario.DAYS || scenario == Scenario.MISTAKES || random.nextInt(3) == 0;
+            for (int drops = responseDropPeriodCount(); drops > 0; drops--) {
+                addStep(
                         randomSendTime(),
                         "responses to P1 are dropped",
                         (simulation, random) -> simulation.producer("P1").dropResponses(random));
@@ -533,31 +543,30 @@ record Script(
             for (int i = 0; i < count; i++) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
                 String producer = "P" + (1 + random.nextInt(2));
-                String messageGroup = topic.inOrder ? "k" + random.nextInt(3) : "";
+                String messageGroup = topic.fifo ? "k" + random.nextInt(3) : "";
                 String tag = List.of("", "a", "b", "c").get(random.nextInt(4));
                 long at = randomSendTime();
-                long due =
-                        backsOff && !topic.inOrder && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
-                if (due > 0 && theme == Theme.DAYS && due < (DAYS - 1) * DAY_MILLIS && random.nextBoolean()) {
+                long due = backsOff && !topic.fifo && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
+                if (due > 0 && scenario == Scenario.DAYS && due < (DAYS - 1) * DAY_MILLIS && random.nextBoolean()) {
                     due += DAY_MILLIS;
                 }
-                boolean half = backsOff && !topic.inOrder && due == 0 && (ends || random.nextInt(3) == 0);
+                boolean half = backsOff && !topic.fifo && due == 0 && (ends || random.nextInt(3) == 0);
                 List<SentMessage> together = new ArrayList<>();
                 // One seed in five, of each theme, has our own client.
                 boolean inBatch = seed / 20 % 5 == 2 && (half || due > 0) && i % 4 != 0;
                 // In a fifth of those seeds, it also sends normal messages to several queues at once.
-                boolean inMany = seed / 20 % 25 == 2 && !topic.inOrder && !half && due == 0 && i % 4 != 0;
+                boolean inMany = seed / 20 % 25 == 2 && !topic.fifo && !half && due == 0 && i % 4 != 0;
                 for (int of = inBatch || inMany ? 1 + random.nextInt(4) : random.nextInt(5) == 0 ? 3 : 1;
                         of > 0;
                         of--) {
-                    int fate = random.nextInt(theme.poisonOneIn);
-                    String id =
-                            "m" + ++messages + (fate == 0 ? BrokerSimulation.FAILURE_SUFFIX : fate == 1 ? harmful : "");
+                    int fate = random.nextInt(scenario.messagesPerPoisonMessage);
+                    String id = "m" + ++messageCount
+                            + (fate == 0 ? BrokerSimulation.FAILURE_SUFFIX : fate == 1 ? harmful : "");
                     long itsDue = due == 0 ? 0 : due + (of - 1) * 300L; // One entry, several times.
                     together.add(new SentMessage(
                             inBatch
-                                    ? PendingBatchSend.id(i + 1, together.size())
-                                    : inMany ? MultiQueueSend.id(messages) : id,
+                                    ? PendingBatchSend.messageId(i + 1, together.size())
+                                    : inMany ? MultiQueueSend.messageId(messageCount) : id,
                             producer,
                             topic.name,
                             messageGroup,
@@ -567,14 +576,14 @@ record Script(
                 }
                 Producer.FollowUp then = randomFollowUp(due > 0, half);
                 if (due > 0 && random.nextInt(4) == 0) {
-                    add(
+                    addStep(
                             due - 500,
                             "the leader's log takes nothing",
                             (simulation, random) -> simulation
                                     .leaderMachine()
                                     .ifPresent(machine -> machine.fillLog(2 * VirtualTime.SECOND)));
                 }
-                add(
+                addStep(
                         at,
                         producer + " sends "
                                 + together.stream().map(SentMessage::id).collect(Collectors.joining(" ")),
@@ -583,7 +592,7 @@ record Script(
         }
 
         private Producer.FollowUp randomFollowUp(boolean delayed, boolean half) {
-            if (theme == Theme.STALE_LEADER && (delayed || half) && random.nextBoolean()) {
+            if (scenario == Scenario.STALE_LEADER && (delayed || half) && random.nextBoolean()) {
                 return delayed ? Producer.FollowUp.RECALL_WHEN_DUE : Producer.FollowUp.END_BOTH_WAYS;
             }
             if (delayed) {
@@ -592,29 +601,29 @@ record Script(
             if (!half) {
                 return Producer.FollowUp.NOTHING;
             }
-            return theme == Theme.LONG
+            return scenario == Scenario.LONG
                     ? Producer.FollowUp.COMMIT_LATE
-                    : theme == Theme.DAYS && random.nextBoolean()
+                    : scenario == Scenario.DAYS && random.nextBoolean()
                             ? Producer.FollowUp.ROLL_BACK_AGAIN
                             : List.of(Producer.FollowUp.COMMIT, Producer.FollowUp.ROLL_BACK, Producer.FollowUp.FORGET)
                                     .get(random.nextInt(3));
         }
 
         private void addBackupSteps() {
-            add(
+            addStep(
                     random.nextInt(5_000),
                     "an operator enables backup",
                     (simulation, random) -> simulation.backup().enable(random));
             addFaults();
             for (int i = random.nextInt(3); i > 0; i--) {
-                add(
+                addStep(
                         randomTime(),
                         "the backup store is down",
                         (simulation, random) ->
                                 simulation.backup().takeStoreDown(random.nextLong(30 * VirtualTime.SECOND)));
             }
             if (random.nextInt(4) == 0) {
-                add(
+                addStep(
                         randomTime(),
                         "an operator resets the backup",
                         (simulation, random) -> simulation.backup().reset());
@@ -622,16 +631,16 @@ record Script(
         }
 
         private void addOutage() {
-            add(
+            addStep(
                     random.nextLong(DEFAULT_RUN_MILLIS / 2),
                     "the database is away",
                     (simulation, random) -> simulation.simulateDatabaseOutage(true));
-            add(
-                    lengthMillis - random.nextLong(DEFAULT_RUN_MILLIS),
+            addStep(
+                    durationMillis - random.nextLong(DEFAULT_RUN_MILLIS),
                     "the database is back",
                     (simulation, random) -> simulation.simulateDatabaseOutage(false));
             if (random.nextBoolean()) {
-                add(
+                addStep(
                         randomTime(),
                         "the leader dies",
                         (simulation, random) ->
@@ -640,38 +649,39 @@ record Script(
         }
 
         private void addFaults() {
-            for (int i = 0; theme == Theme.TRANSACTIONS ? i < 6 : i <= random.nextInt(5); i++) {
-                long at = faultTime();
+            for (int i = 0; scenario == Scenario.TRANSACTIONS ? i < 6 : i <= random.nextInt(5); i++) {
+                long at = randomFaultTime();
                 switch (random.nextInt(8)) {
                     case 0, 1 ->
-                        add(
+                        addStep(
                                 at,
                                 "the leader dies",
                                 (simulation, random) -> simulation
                                         .leaderMachine()
                                         .ifPresent(machine -> simulation.kill(machine, random)));
                     case 2 ->
-                        add(
+                        addStep(
                                 at,
                                 "a replica dies",
                                 (simulation, random) -> simulation.kill(simulation.anyMachine(random), random));
                     case 3 ->
-                        add(
+                        addStep(
                                 at,
                                 "the leader is cut off",
                                 (simulation, random) -> simulation
                                         .leaderMachine()
                                         .ifPresent(machine -> simulation.isolate(machine, random)));
                     case 4 ->
-                        add(
+                        addStep(
                                 at,
                                 "the leader stands still",
                                 (simulation, random) -> simulation
                                         .leaderMachine()
                                         .ifPresent(machine -> simulation.pause(machine, random)));
-                    case 5 -> add(at, "the leader hands over", (simulation, random) -> simulation.transferLeadership());
+                    case 5 ->
+                        addStep(at, "the leader hands over", (simulation, random) -> simulation.transferLeadership());
                     case 6 ->
-                        add(
+                        addStep(
                                 at,
                                 "the leader's log takes nothing",
                                 (simulation, random) -> simulation
@@ -679,7 +689,7 @@ record Script(
                                         .ifPresent(
                                                 machine -> machine.fillLog(random.nextLong(4 * VirtualTime.SECOND))));
                     default ->
-                        add(
+                        addStep(
                                 at,
                                 "a replica is slow",
                                 (simulation, random) -> simulation
@@ -690,19 +700,19 @@ record Script(
         }
 
         private void addOperatorSteps() {
-            if (theme == Theme.MISTAKES) {
-                add(
+            if (scenario == Scenario.MISTAKES) {
+                addStep(
                         randomTime(),
                         "an operator deletes t1 for a while",
-                        (simulation, random) -> simulation.deleteForAWhile("t1", random));
-                add(
+                        (simulation, random) -> simulation.deleteTopicTemporarily("t1", random));
+                addStep(
                         randomTime(),
                         "an operator shortens the retention of t1",
                         (simulation, random) -> simulation.shortenRetention("t1"));
             }
-            if (theme == Theme.LETTERS_GO_BACK) {
+            if (scenario == Scenario.REDRIVE) {
                 for (int i = 0; i < 5; i++) {
-                    add(
+                    addStep(
                             randomTime(),
                             "an operator sends dead letters back",
                             (simulation, random) -> simulation.redrive("g1"));
@@ -711,7 +721,7 @@ record Script(
             }
             if (random.nextInt(3) == 0) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
-                add(
+                addStep(
                         randomTime(),
                         "an operator adds queues to " + topic.name,
                         (simulation, random) -> simulation.addQueues(topic.name));
@@ -719,14 +729,14 @@ record Script(
             if (random.nextInt(5) == 0) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
                 GroupPlan group = groups.get(random.nextInt(groups.size()));
-                add(
+                addStep(
                         randomTime(),
                         "an operator moves " + group.name,
                         (simulation, random) -> simulation.seek(group.name, topic.name, random));
             }
             if (random.nextInt(6) == 0) {
                 GroupPlan group = groups.get(random.nextInt(groups.size()));
-                add(
+                addStep(
                         randomTime(),
                         "an operator pauses " + group.name,
                         (simulation, random) -> simulation.pauseGroup(group.name, 1_000 + random.nextLong(10_000)));

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The outcome of a script: the violated rule if any, the events that led to it, and a checksum of the log. */
-record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, long events, long checksum) {
+record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, long eventCount, long checksum) {
 
     static ScriptResult of(Script script) {
         BrokerSimulation simulation = new BrokerSimulation(script);

@@ -12,7 +12,7 @@ final class ScriptShrinker {
 
     private final Rule rule;
     private ScriptResult smallestFailure;
-    private int runs;
+    private int runCount;
 
     private ScriptShrinker(ScriptResult broken) {
         this.rule = broken.violatedRule().orElseThrow();
@@ -31,9 +31,9 @@ final class ScriptShrinker {
                 .map(Script.Step::number)
                 .toList());
         int size = Math.max(1, left.size() / 2);
-        while (runs < RUNS_MAX) {
+        while (runCount < RUNS_MAX) {
             boolean smaller = false;
-            for (int to = left.size(); to > 0 && runs < RUNS_MAX; to -= size) {
+            for (int to = left.size(); to > 0 && runCount < RUNS_MAX; to -= size) {
                 List<Integer> fewer = new ArrayList<>(left.subList(0, Math.max(0, to - size)));
                 fewer.addAll(left.subList(Math.min(to, left.size()), left.size()));
                 if (fewer.size() < left.size() && violatesSameRule(fewer)) {
@@ -50,7 +50,7 @@ final class ScriptShrinker {
     }
 
     private boolean violatesSameRule(List<Integer> steps) {
-        runs++;
+        runCount++;
         ScriptResult trial = ScriptResult.of(smallestFailure.script().withSteps(new TreeSet<>(steps)));
         if (trial.violatedRule().filter(rule::equals).isEmpty()) {
             return false;

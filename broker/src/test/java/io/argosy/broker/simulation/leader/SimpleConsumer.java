@@ -14,22 +14,22 @@ final class SimpleConsumer extends ReadingClient {
 
     private static final long POLL_MILLIS = 5_000;
     private static final long INVISIBLE_MILLIS = 10_000;
-    private static final int FORGETS_ONE_IN = 12;
+    private static final int MESSAGES_PER_OMITTED_ACK = 12;
 
-    private final int batch;
-    private final long workMillis;
+    private final int batchSize;
+    private final long processingMillis;
 
     SimpleConsumer(
             BrokerSimulation simulation,
             String name,
             String group,
             Map<String, String> expressions,
-            int batch,
-            long workMillis,
+            int batchSize,
+            long processingMillis,
             SplittableRandom random) {
         super(simulation, name, group, expressions, random);
-        this.batch = batch;
-        this.workMillis = workMillis;
+        this.batchSize = batchSize;
+        this.processingMillis = processingMillis;
     }
 
     @Override
@@ -44,7 +44,7 @@ final class SimpleConsumer extends ReadingClient {
 
     @Override
     String describeBehavior() {
-        return "simple, " + batch + " at a time, works for " + workMillis + " ms";
+        return "simple, " + batchSize + " at a time, works for " + processingMillis + " ms";
     }
 
     @Override
@@ -62,7 +62,9 @@ final class SimpleConsumer extends ReadingClient {
         List<String> topics = List.copyOf(filtersByTopic.keySet());
         String topic = topics.get(random.nextInt(topics.size()));
         receive(
-                ReceiveMessageRequest.newBuilder().setBatchSize(batch).setInvisibleDuration(duration(INVISIBLE_MILLIS)),
+                ReceiveMessageRequest.newBuilder()
+                        .setBatchSize(batchSize)
+                        .setInvisibleDuration(duration(INVISIBLE_MILLIS)),
                 topic,
                 0,
                 POLL_MILLIS,
@@ -93,8 +95,8 @@ final class SimpleConsumer extends ReadingClient {
             simulation.crashOnMessage(this, idOf(message));
             return;
         }
-        schedule((workMillis / 2 + random.nextLong(workMillis + 1)) * VirtualTime.MILLI, () -> {
-            if (!simulation.failsConsumer(idOf(message)) && random.nextInt(FORGETS_ONE_IN) > 0) {
+        schedule((processingMillis / 2 + random.nextLong(processingMillis + 1)) * VirtualTime.MILLI, () -> {
+            if (!simulation.failsConsumer(idOf(message)) && random.nextInt(MESSAGES_PER_OMITTED_ACK) > 0) {
                 acknowledge(topic, message, () -> {});
             }
             process(topic, messages, next + 1);

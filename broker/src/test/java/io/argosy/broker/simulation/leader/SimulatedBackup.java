@@ -42,7 +42,7 @@ import java.util.function.BooleanSupplier;
  */
 final class SimulatedBackup implements AutoCloseable {
 
-    private static final Duration WINDOW = Duration.ofSeconds(20);
+    private static final Duration RESTORE_WINDOW = Duration.ofSeconds(20);
     private static final BackupConfig CONFIG = new BackupConfig(
             Optional.empty(),
             Optional.empty(),
@@ -54,7 +54,7 @@ final class SimulatedBackup implements AutoCloseable {
     /** The replicas accept a clock that is wrong by up to 5 seconds. */
     private static final long CLOCK_TOLERANCE_MILLIS = 6_000;
 
-    private static final long CHECK_NANOS = 500 * VirtualTime.MILLI;
+    private static final long CHECK_INTERVAL_NANOS = 500 * VirtualTime.MILLI;
     private static final long STEP_NANOS = 100 * VirtualTime.MILLI;
     private static final double HARD_LIMIT_FRACTION = 0.85;
     private static final List<Fault> FAULTS =
@@ -69,13 +69,13 @@ final class SimulatedBackup implements AutoCloseable {
 
     private final Map<UUID, Long> checkedIndexes = new HashMap<>();
     private final Map<UUID, List<RestorablePeriod>> periods = new HashMap<>();
-    private Optional<BackupEnvironment> anyEnvironment = Optional.empty();
+    private Optional<BackupEnvironment> lastEnvironment = Optional.empty();
     private boolean enabled;
     private long appliedIndexAtStart = -1;
-    private long downUntilNanos;
+    private long storeDownUntilNanos;
 
     /** One of so many requests has a fault; 0 for none. */
-    private int faultOdds;
+    private int requestsPerFault;
 
     SimulatedBackup(BrokerSimulation simulation, long seed) {
         this.simulation = simulation;
@@ -94,25 +94,26 @@ final class SimulatedBackup implements AutoCloseable {
                 },
                 directory,
                 // Now and then a task is so slow that another leader has written in the meantime.
-                task -> process.run(
-                        random.nextLong(faultOdds > 0 && random.nextInt(30) == 0 ? 3_000 : 30) * VirtualTime.MILLI,
+                task -> process.runAfter(
+                        random.nextLong(requestsPerFault > 0 && random.nextInt(30) == 0 ? 3_000 : 30)
+                                * VirtualTime.MILLI,
                         task),
                 () -> {},
                 () -> 0,
                 () -> new UUID(random.nextLong(), random.nextLong()));
-        anyEnvironment = Optional.of(environment);
+        lastEnvironment = Optional.of(environment);
         return environment;
     }
 
     private Fault nextFault() {
-        if (simulation.time().nanos() < downUntilNanos) {
+        if (simulation.time().nanos() < storeDownUntilNanos) {
             return Fault.DROP_REQUEST;
         }
-        Fault fault = faultOdds > 0 && random.nextInt(faultOdds) == 0
+        Fault fault = requestsPerFault > 0 && random.nextInt(requestsPerFault) == 0
                 ? FAULTS.get(random.nextInt(FAULTS.size()))
                 : Fault.NONE;
         if (fault == Fault.DELAY) {
-            simulation.time().schedule(random.nextLong(10 * VirtualTime.SECOND), store::deliverDelayed);
+            simulation.time().schedule(random.nextLong(10 * VirtualTime.SECOND), store::runDelayedRequests);
         }
         return fault;
     }
@@ -125,7 +126,7 @@ final class SimulatedBackup implements AutoCloseable {
 
     void enable(SplittableRandom random) {
         enabled = true;
-        faultOdds = 15 + random.nextInt(60);
+        requestsPerFault = 15 + random.nextInt(60);
         configure(Action.ENABLE);
         checkArchive();
     }
@@ -138,12 +139,12 @@ final class SimulatedBackup implements AutoCloseable {
 
     private void configure(Action action) {
         simulation.checker().recordEvent("an operator changes the backup: " + action);
-        simulation.commitWithRetry(now -> new ConfigureBackup(now, action, WINDOW), index -> {});
+        simulation.commitWithRetry(now -> new ConfigureBackup(now, action, RESTORE_WINDOW), index -> {});
     }
 
     void takeStoreDown(long nanos) {
         simulation.checker().recordEvent("the backup store is down for " + nanos / VirtualTime.MILLI + " ms");
-        downUntilNanos = simulation.time().nanos() + nanos;
+        storeDownUntilNanos = simulation.time().nanos() + nanos;
     }
 
     /** Called before a replica checks its retention. */
@@ -159,24 +160,24 @@ final class SimulatedBackup implements AutoCloseable {
         try {
             for (Timeline timeline : observedArchive.timelines()) {
                 checkEntries(timeline);
-                checkWindow(timeline.head());
+                checkRestoreWindow(timeline.head());
             }
         } catch (IOException e) {
             checker().onJournalUnreadable(e.toString());
         }
         simulation.leader().ifPresent(this::checkGaps);
-        simulation.time().schedule(CHECK_NANOS, this::checkArchive);
+        simulation.time().schedule(CHECK_INTERVAL_NANOS, this::checkArchive);
     }
 
     private void checkEntries(Timeline timeline) throws IOException {
         JournalHead head = timeline.head();
         long checked = Math.max(head.start().index(), checkedIndexes.getOrDefault(head.timeline(), 0L));
         for (Gap gap : head.gaps()) {
-            checkEntries(timeline, checked + 1, gap.last().index());
+            checkEntries(timeline, checked + 1, gap.lastBeforeGap().index());
             checked = Math.max(checked, gap.resumeAfter().index());
         }
-        checkEntries(timeline, checked + 1, head.last().index());
-        checkedIndexes.put(head.timeline(), head.last().index());
+        checkEntries(timeline, checked + 1, head.lastPosition().index());
+        checkedIndexes.put(head.timeline(), head.lastPosition().index());
     }
 
     private void checkEntries(Timeline timeline, long fromIndex, long toIndex) throws IOException {
@@ -186,10 +187,10 @@ final class SimulatedBackup implements AutoCloseable {
         EntryReader reader = timeline.read(fromIndex, toIndex, Runnable::run);
         EntryReader.Result result = reader.next();
         for (; result instanceof EntryReader.Entries chunk; result = reader.next()) {
-            long previous = chunk.previous().index();
+            long previous = chunk.previousPosition().index();
             if (previous > 0
                     && simulation.group().entry(previous).term()
-                            != chunk.previous().term()) {
+                            != chunk.previousPosition().term()) {
                 checker().onJournaled(previous, false);
             }
             chunk.entries().forEach(entry -> checker().onJournaled(entry.index(), isCommitted(entry)));
@@ -209,8 +210,8 @@ final class SimulatedBackup implements AutoCloseable {
                 && entry.payload().equals(committed.payload());
     }
 
-    private void checkWindow(JournalHead head) {
-        long windowStartMillis = simulation.timeOfDayMillis() - WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
+    private void checkRestoreWindow(JournalHead head) {
+        long windowStartMillis = simulation.timeOfDayMillis() - RESTORE_WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
         List<RestorablePeriod> now = head.restorablePeriods();
         for (RestorablePeriod before : periods.getOrDefault(head.timeline(), List.of())) {
             long millis = Math.max(windowStartMillis, before.from().timeMillis());
@@ -262,13 +263,13 @@ final class SimulatedBackup implements AutoCloseable {
     }
 
     private void awaitRestorable() {
-        faultOdds = 0;
-        downUntilNanos = 0;
+        requestsPerFault = 0;
+        storeDownUntilNanos = 0;
         proposeWrite();
         runFor(VirtualTime.SECOND, () -> false);
         long index = simulation.group().lastIndex();
         // Reports of the backup's own progress at the end of the log are uploaded like all other entries.
-        checker().checkRestorable(index, awaitReaction(() -> restorableIndex() >= index));
+        checker().checkRestorable(index, awaitWithinRecoveryTimeout(() -> restorableIndex() >= index));
     }
 
     private void fillLogDuringOutage() {
@@ -277,7 +278,7 @@ final class SimulatedBackup implements AutoCloseable {
         runFor(40 * VirtualTime.SECOND, () -> {
             if (simulation
                     .leader()
-                    .flatMap(process -> process.leader().retention().gate().closed())
+                    .flatMap(process -> process.leader().retention().gate().rejectionReason())
                     .isEmpty()) {
                 acceptedMillis[0] = simulation.time().millis();
                 proposeWrite();
@@ -288,7 +289,7 @@ final class SimulatedBackup implements AutoCloseable {
     }
 
     private void handOver() {
-        faultOdds = 20;
+        requestsPerFault = 20;
         runFor(VirtualTime.SECOND, () -> {
             proposeWrite();
             return false;
@@ -309,8 +310,8 @@ final class SimulatedBackup implements AutoCloseable {
                     .isPresent();
         };
         if (!runFor(10 * VirtualTime.SECOND, handedOver)) {
-            faultOdds = 0;
-            checker().checkRestorable(simulation.group().lastIndex(), awaitReaction(handedOver));
+            requestsPerFault = 0;
+            checker().checkRestorable(simulation.group().lastIndex(), awaitWithinRecoveryTimeout(handedOver));
         }
         long restorableIndex = restorableIndex();
         runFor(2 * VirtualTime.SECOND, () -> {
@@ -380,16 +381,16 @@ final class SimulatedBackup implements AutoCloseable {
             Optional<UUID> id = timeline();
             Optional<Timeline> found = id.isPresent() ? observedArchive.timeline(id.get()) : Optional.empty();
             return found.map(Timeline::head)
-                    .filter(head -> head.isRestorable(head.last().index()))
-                    .map(head -> head.last().index())
+                    .filter(head -> head.isRestorable(head.lastPosition().index()))
+                    .map(head -> head.lastPosition().index())
                     .orElse(0L);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private boolean awaitReaction(BooleanSupplier done) {
-        return runFor(BackupChecker.REACTION_MILLIS * VirtualTime.MILLI, done);
+    private boolean awaitWithinRecoveryTimeout(BooleanSupplier done) {
+        return runFor(BackupChecker.RECOVERY_TIMEOUT_MILLIS * VirtualTime.MILLI, done);
     }
 
     /** Advances the time until the condition holds, but at most by so much. Returns whether it holds. */
@@ -407,7 +408,7 @@ final class SimulatedBackup implements AutoCloseable {
     @Override
     public void close() {
         if (enabled) {
-            anyEnvironment.ifPresent(Archiver::deleteStaleSnapshots);
+            lastEnvironment.ifPresent(Archiver::deleteStaleSnapshots);
         }
     }
 }

@@ -14,15 +14,15 @@ final class History {
     long trimIndex;
 
     /** When the take-over of this broker group began, or 0 if it did not take over. */
-    long tookOverMillis;
+    long takeOverMillis;
 
-    boolean hasReadSeal;
+    boolean hasDetectedBackupSeal;
 
     /** Whether another broker group was promoted with a hand-over mark of this one. */
     boolean handedOver;
 
     void onAcknowledged(Message message) {
-        Rule.ONE_PRIMARY.require(!hasReadSeal, () -> "acknowledged after the seal was read: " + message);
+        Rule.ONE_PRIMARY.require(!hasDetectedBackupSeal, () -> "acknowledged after the seal was read: " + message);
         Rule.ONE_PRIMARY.require(!handedOver, () -> "acknowledged after a planned hand-over: " + message);
         messages.add(message);
     }

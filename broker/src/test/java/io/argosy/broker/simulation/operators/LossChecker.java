@@ -12,47 +12,48 @@ import java.util.regex.Pattern;
 
 /** Checks {@link Rule#NO_SILENT_LOSS} for one promotion. Create it before the command starts. */
 final class LossChecker {
-    private static final Pattern OFFSETS = Pattern.compile("offsets? (\\d+)(?: to (\\d+))?");
+    private static final Pattern OFFSETS_PATTERN = Pattern.compile("offsets? (\\d+)(?: to (\\d+))?");
 
     private final Simulation simulation;
     private final Standby.Settings settings;
     private final ObservedStore store;
     private final PromoteStandbyRequest request;
-    private final Optional<Primary.Mark> mark;
-    private final long toMillis;
+    private final Optional<Primary.IssuedHandOverMark> mark;
+    private final long restoreTimeMillis;
 
     /** The broker group whose messages the operator expects. The standby may have replayed another one. */
-    private final Optional<History> expected;
+    private final Optional<History> expectedHistory;
 
-    private final long uploadedAtStart;
+    private final long uploadedIndexAtStart;
     private final long startMillis;
 
     LossChecker(
             Simulation simulation,
             Standby.Settings settings,
             PromoteStandbyRequest request,
-            Optional<Primary.Mark> mark) {
+            Optional<Primary.IssuedHandOverMark> mark) {
         this.simulation = simulation;
         this.settings = settings;
         this.store = settings.sourceStore();
         this.request = request;
         this.mark = mark;
         this.startMillis = simulation.millis();
-        this.toMillis = settings.targetTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+        this.restoreTimeMillis =
+                settings.targetTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         // If the sites have disagreed about the time, a time does not identify a broker group.
-        this.expected = mark.map(Primary.Mark::author)
+        this.expectedHistory = mark.map(Primary.IssuedHandOverMark::issuerHistory)
                 .or(() -> settings.targetTime().isPresent() && simulation.hadMajorityClockSkew
                         ? Optional.empty()
-                        : store.writerAt(toMillis));
-        this.uploadedAtStart = expected.map(store::uploadedIndex).orElse(0L);
+                        : store.writerAt(restoreTimeMillis));
+        this.uploadedIndexAtStart = expectedHistory.map(store::uploadedIndex).orElse(0L);
     }
 
     /** Compares the promoted broker group with the acknowledged messages, and starts its history with those it has. */
     void check(PromotionReport printed, Promotion promotion, Primary promoted) {
         History replayed = store.writerOf(promotion.getTimeline());
         replayed.messages.stream().filter(promoted::hasMessage).forEach(promoted.history.messages::add);
-        promoted.history.tookOverMillis = request.getTakeOver() ? startMillis : 0;
-        History original = wasSuccessorAtRestoreTime(replayed) ? replayed : expected.orElse(replayed);
+        promoted.history.takeOverMillis = request.getTakeOver() ? startMillis : 0;
+        History original = wasSuccessorAtRestoreTime(replayed) ? replayed : expectedHistory.orElse(replayed);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
                 Optional<Outcome> reason = lossReason(message, original, printed);
@@ -66,16 +67,16 @@ final class LossChecker {
             }
         }
         Rule.NO_SILENT_LOSS.require(
-                !settings.smallDisk() || isAnnounced(printed, PromotionLoss.OLDEST_MESSAGES),
+                !settings.smallDisk() || isLossReported(printed, PromotionLoss.OLDEST_MESSAGES),
                 () -> "the restored log fills a disk, so retention deletes messages");
     }
 
     /** A broker group is the primary from its take-over on, which is shortly before the store has its timeline. */
     private boolean wasSuccessorAtRestoreTime(History replayed) {
         return mark.isEmpty()
-                && replayed.tookOverMillis > 0
-                && replayed.tookOverMillis <= toMillis
-                && store.startedWritingAfter(replayed, toMillis);
+                && replayed.takeOverMillis > 0
+                && replayed.takeOverMillis <= restoreTimeMillis
+                && store.startedWritingAfter(replayed, restoreTimeMillis);
     }
 
     private Optional<Outcome> lossReason(Message message, History original, PromotionReport printed) {
@@ -90,28 +91,29 @@ final class LossChecker {
         if (mark.isPresent()) {
             return Optional.empty();
         }
-        if (isAnnounced(printed, PromotionLoss.NEWER_ENTRIES)) {
+        if (isLossReported(printed, PromotionLoss.NEWER_ENTRIES)) {
             return Optional.of(Outcome.LOST_AS_ACCEPTED);
         }
 
-        if (message.millis() > toMillis) {
+        if (message.millis() > restoreTimeMillis) {
             return Optional.of(Outcome.LOST_AFTER_RESTORE_TIME);
         }
         // A copy does not stop the uploads, so it may lack those that arrive while the command runs.
         long uploadedIndex = Math.min(
                 store.uploadedIndex(original),
-                request.getTakeOver() || expected.isEmpty() ? Long.MAX_VALUE : uploadedAtStart);
+                request.getTakeOver() || expectedHistory.isEmpty() ? Long.MAX_VALUE : uploadedIndexAtStart);
         return message.index() > uploadedIndex ? Optional.of(Outcome.LOST_WITHOUT_UPLOAD) : Optional.empty();
     }
 
     private static boolean listsOffset(PromotionReport printed, long offset) {
-        return OFFSETS.matcher(PromotionReports.operatorNotices(printed).toString())
+        return OFFSETS_PATTERN
+                .matcher(PromotionReports.operatorNotices(printed).toString())
                 .results()
                 .anyMatch(range -> Long.parseLong(range.group(1)) <= offset
                         && offset <= Long.parseLong(range.group(range.group(2) == null ? 1 : 2)));
     }
 
-    private static boolean isAnnounced(PromotionReport printed, PromotionLoss loss) {
+    private static boolean isLossReported(PromotionReport printed, PromotionLoss loss) {
         return PromotionReports.operatorNotices(printed).stream().anyMatch(line -> line.contains(loss.label()));
     }
 }

@@ -26,13 +26,13 @@ final class ObservedStore {
     private static final String JOURNAL = "/journal/";
     private static final Pattern CHUNK_KEY = Pattern.compile("/log/\\d{19}-(\\d{19})-");
 
-    private record Commit(String key, History writer, long uploadedBefore) {}
+    private record Commit(String key, History writer, long previousUploadedIndex) {}
 
     private final Simulation simulation;
     private final String url;
     private final InMemoryStore objects = new InMemoryStore();
     private final Map<String, History> writerOfTimeline = new HashMap<>();
-    private final NavigableMap<Long, History> writerSinceMillis = new TreeMap<>();
+    private final NavigableMap<Long, History> writersByStartMillis = new TreeMap<>();
     private final Map<History, Long> uploadedIndexes = new HashMap<>();
     private final List<Commit> commits = new ArrayList<>();
     private final Set<String> sealKeys = new HashSet<>();
@@ -40,7 +40,7 @@ final class ObservedStore {
 
     ObservedStore(Simulation simulation) {
         this.simulation = simulation;
-        this.url = "file:/store-" + simulation.nextNumber();
+        this.url = "file:/store-" + simulation.nextUniqueNumber();
     }
 
     String url() {
@@ -53,11 +53,11 @@ final class ObservedStore {
 
     /** Returns the broker group that had most recently begun a timeline at the given time. */
     Optional<History> writerAt(long millis) {
-        return Optional.ofNullable(writerSinceMillis.floorEntry(millis)).map(Map.Entry::getValue);
+        return Optional.ofNullable(writersByStartMillis.floorEntry(millis)).map(Map.Entry::getValue);
     }
 
     boolean startedWritingAfter(History writer, long millis) {
-        return !writerSinceMillis.headMap(millis, true).containsValue(writer);
+        return !writersByStartMillis.headMap(millis, true).containsValue(writer);
     }
 
     /** Returns the highest log index of the broker group that a journal record has listed. */
@@ -108,7 +108,7 @@ final class ObservedStore {
             if (keys.contains(commit.key()) || keys.contains(commit.key().replace(JOURNAL, "/head/"))) {
                 writersWithLaterCommit.add(commit.writer());
             } else if (!writersWithLaterCommit.contains(commit.writer())) {
-                uploadedIndexes.put(commit.writer(), commit.uploadedBefore());
+                uploadedIndexes.put(commit.writer(), commit.previousUploadedIndex());
             }
         }
     }
@@ -160,13 +160,13 @@ final class ObservedStore {
                 commits.stream()
                         .skip(commitsAtLastListing)
                         .filter(commit -> commit.key().equals(key))
-                        .forEach(lost -> uploadedIndexes.put(lost.writer(), lost.uploadedBefore()));
+                        .forEach(lost -> uploadedIndexes.put(lost.writer(), lost.previousUploadedIndex()));
                 return;
             }
             commits.add(new Commit(key, primary.get(), uploadedIndex(primary.get())));
             if (writerOfTimeline.putIfAbsent(timelineOf(key), primary.get()) == null) {
                 simulation.log(url + " has the new timeline " + timelineOf(key));
-                writerSinceMillis.put(simulation.millis(), primary.get());
+                writersByStartMillis.put(simulation.millis(), primary.get());
             }
             Matcher chunks = CHUNK_KEY.matcher(new String(content, StandardCharsets.ISO_8859_1));
             while (chunks.find()) {

@@ -13,7 +13,8 @@ import java.util.SplittableRandom;
 /** Runs a random sequence of commands, mistakes and faults on two sites, while clients send to both. */
 final class Operator {
     private static final int STEPS = 8;
-    private static final List<Long> SKEWS_MILLIS = List.of(3_600_000L, 3_600_000L, -3_600_000L, 30_000L, -30_000L);
+    private static final List<Long> CLOCK_SKEWS_MILLIS =
+            List.of(3_600_000L, 3_600_000L, -3_600_000L, 30_000L, -30_000L);
 
     private final Simulation simulation;
     private final List<Site> sites;
@@ -21,7 +22,7 @@ final class Operator {
     private final List<Instant> pastTimes = new ArrayList<>();
 
     /** The mark that the last hand-over has printed, which may be outdated. */
-    private Optional<Primary.Mark> lastHandOverMark = Optional.empty();
+    private Optional<Primary.IssuedHandOverMark> lastHandOverMark = Optional.empty();
 
     Operator(Simulation simulation) {
         this.simulation = simulation;
@@ -30,13 +31,13 @@ final class Operator {
 
     void run() {
         Site first = sites.get(0);
-        Primary primary = first.run(Primary.bootstrap(first));
+        Primary primary = first.replaceClusterWith(Primary.bootstrap(first));
         try {
             primary.send();
             primary.changeBackup(Action.ENABLE);
-            simulation.await(Duration.ofSeconds(3), () -> primary.hasState(BackupInfo.State.ARCHIVING));
+            simulation.await(Duration.ofSeconds(3), () -> primary.hasBackupState(BackupInfo.State.ARCHIVING));
             sites.stream()
-                    .filter(site -> site.skewMillis.length > 1 && simulation.oneIn(2))
+                    .filter(site -> site.clockSkewMillis.length > 1 && simulation.oneIn(2))
                     .forEach(this::changeClocks);
             for (int step = 0; step < STEPS; step++) {
                 runClientsAndStandbys();
@@ -78,7 +79,7 @@ final class Operator {
 
     private void runRandomStep() {
         List<Primary> serving = primaries().stream()
-                .filter(primary -> !primary.hasState(BackupInfo.State.TAKEN_OVER))
+                .filter(primary -> !primary.hasBackupState(BackupInfo.State.TAKEN_OVER))
                 .toList();
         Site site = serving.isEmpty() || simulation.oneIn(6) ? simulation.pick(sites) : simulation.pick(serving).site;
         Site other = otherSite(site);
@@ -89,7 +90,8 @@ final class Operator {
         Primary primary = site.primary().get();
         switch (simulation.random.nextInt(24)) {
             case 0 -> primary.changeBackup(Action.ENABLE);
-            case 1 -> primary.changeBackup(primary.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
+            case 1 ->
+                primary.changeBackup(primary.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
             case 2 -> primary.changeBackup(Action.RESET);
             case 3 -> primary.changeBackup(Action.CANCEL_HAND_OVER);
             case 4 -> primary.changeBackup(Action.HAND_OVER);
@@ -127,23 +129,27 @@ final class Operator {
     /** Corrects a site whose time is wrong. Otherwise, sets one more of its clocks to a wrong time. */
     private void changeClocks(Site site) {
         if (site.medianClockMillis() != simulation.millis()) {
-            Arrays.fill(site.skewMillis, 0);
+            Arrays.fill(site.clockSkewMillis, 0);
         } else {
-            site.skewMillis[simulation.random.nextInt(site.skewMillis.length)] = simulation.pick(SKEWS_MILLIS);
+            site.clockSkewMillis[simulation.random.nextInt(site.clockSkewMillis.length)] =
+                    simulation.pick(CLOCK_SKEWS_MILLIS);
         }
-        simulation.hadMajorityClockSkew |=
-                2 * Arrays.stream(site.skewMillis).filter(skew -> skew != 0).count() > site.skewMillis.length;
-        site.log("has clocks that are ahead by " + Arrays.toString(site.skewMillis) + " ms");
+        simulation.hadMajorityClockSkew |= 2
+                        * Arrays.stream(site.clockSkewMillis)
+                                .filter(skew -> skew != 0)
+                                .count()
+                > site.clockSkewMillis.length;
+        site.log("has clocks that are ahead by " + Arrays.toString(site.clockSkewMillis) + " ms");
     }
 
-    private ObservedStore anyStore() {
+    private ObservedStore randomStore() {
         return simulation.oneIn(2) ? new ObservedStore(simulation) : simulation.pick(stores);
     }
 
     private void moveBackup(Primary primary) {
-        Primary restarted = primary.restart(anyStore());
+        Primary restarted = primary.restart(randomStore());
         if (!simulation.oneIn(4)) {
-            restarted.changeBackup(restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+            restarted.changeBackup(restarted.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         }
     }
 
@@ -153,11 +159,11 @@ final class Operator {
 
     private Standby restore(Site site) {
         ObservedStore from = simulation.oneIn(3) ? simulation.pick(stores) : stores.get(stores.size() - 1);
-        return site.run(new Standby(
+        return site.replaceClusterWith(new Standby(
                 site,
                 new Standby.Settings(
                         from,
-                        simulation.oneIn(6) ? anyStore() : from,
+                        simulation.oneIn(6) ? randomStore() : from,
                         simulation.oneIn(4) ? Optional.of(simulation.pick(pastTimes)) : Optional.empty(),
                         !from.isIntact() && simulation.oneIn(2),
                         simulation.oneIn(16))));
@@ -204,7 +210,7 @@ final class Operator {
     }
 
     /** Promotes during one other event, and then may accept the losses that a rejection names. */
-    private void promote(Standby standby, boolean takeOver, Optional<Primary.Mark> mark) {
+    private void promote(Standby standby, boolean takeOver, Optional<Primary.IssuedHandOverMark> mark) {
         standby.replay();
         Optional<Primary> primary = otherSite(standby.site).primary();
         interruptPromotion(standby.site, () -> {
@@ -217,8 +223,8 @@ final class Operator {
             }
         });
         PromotionAttempt attempt = new PromotionAttempt(standby, takeOver, mark, List.of());
-        if (attempt.run().isEmpty() && !attempt.suggestedLosses().isEmpty() && !simulation.oneIn(4)) {
-            new PromotionAttempt(standby, takeOver, mark, attempt.suggestedLosses()).run();
+        if (attempt.run().isEmpty() && !attempt.lossesSuggestedToAccept().isEmpty() && !simulation.oneIn(4)) {
+            new PromotionAttempt(standby, takeOver, mark, attempt.lossesSuggestedToAccept()).run();
         }
     }
 

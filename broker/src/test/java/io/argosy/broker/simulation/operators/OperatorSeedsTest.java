@@ -28,7 +28,7 @@ class OperatorSeedsTest {
     private static final int SEEDS = Integer.getInteger("sim.operators", LongRun.ENABLED ? 5_000 : 30);
 
     /** The number of seeds within which each outcome and each planted bug must occur. */
-    private static final int SEARCHED_SEEDS = 2_000;
+    private static final int SEEDS_TO_SEARCH_MAX = 2_000;
 
     @TempDir(factory = MemoryDirectory.class)
     private Path directory;
@@ -58,7 +58,7 @@ class OperatorSeedsTest {
                 .flatMap(result -> result.outcomes().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
 
-        if (SEEDS >= SEARCHED_SEEDS) {
+        if (SEEDS >= SEEDS_TO_SEARCH_MAX) {
             assertThat(reached).containsExactly(Outcome.values());
         }
     }
@@ -97,7 +97,7 @@ class OperatorSeedsTest {
     }
 
     private void assertBugDetected(PlantedBug bug, String violation) {
-        OptionalLong found = LongStream.rangeClosed(1, SEARCHED_SEEDS)
+        OptionalLong found = LongStream.rangeClosed(1, SEEDS_TO_SEARCH_MAX)
                 .filter(seed -> Simulation.run(seed, bug, directory)
                         .failure()
                         .filter(failure -> failure instanceof Rule.Violation

@@ -29,7 +29,7 @@ enum Outcome {
     LOST_AFTER_RESTORE_TIME,
     LOST_AS_ACCEPTED;
 
-    static Optional<Outcome> rejectionBy(String check) {
+    static Optional<Outcome> forFailedCheck(String check) {
         String name = "REJECTED_BY_" + check.toUpperCase(Locale.ROOT).replace("-", "_");
         return Arrays.stream(values())
                 .filter(outcome -> outcome.name().equals(name))

@@ -44,7 +44,7 @@ final class Primary implements ScheduledTaskThread {
     private static final String TOPIC = "orders";
 
     /** A hand-over mark as the operator sees it, with the broker group that printed it and its store. */
-    record Mark(String text, History author, ObservedStore store) {}
+    record IssuedHandOverMark(String text, History issuerHistory, ObservedStore store) {}
 
     final Site site;
     final ObservedStore store;
@@ -90,7 +90,7 @@ final class Primary implements ScheduledTaskThread {
                         CHECKPOINT_INTERVAL,
                         0,
                         BackupConfig.S3.DEFAULT),
-                () -> store.openForPrimary(site.network, history, this::onSealRead),
+                () -> store.openForPrimary(site.network, history, this::onBackupSealDetected),
                 state.machine()::snapshot,
                 simulation.directory,
                 task -> schedule(simulation.random.nextInt(simulation.oneIn(20) ? 400 : 10), task),
@@ -150,14 +150,14 @@ final class Primary implements ScheduledTaskThread {
     Primary restart(ObservedStore backup) {
         site.log("restarts with backup.url " + backup.url());
         raft.resumeCommits();
-        return site.run(new Primary(site, backup, history, membership, stateStore, raft.entries()));
+        return site.replaceClusterWith(new Primary(site, backup, history, membership, stateStore, raft.entries()));
     }
 
     /** Puts one send in flight, and starts another before the leader can have replicated what it has read. */
-    private void onSealRead() {
-        if (!history.hasReadSeal) {
+    private void onBackupSealDetected() {
+        if (!history.hasDetectedBackupSeal) {
             site.log("has read the seal");
-            history.hasReadSeal = true;
+            history.hasDetectedBackupSeal = true;
             delayCommits();
             send();
             schedule(1, this::send);
@@ -182,7 +182,7 @@ final class Primary implements ScheduledTaskThread {
     }
 
     void send() {
-        int id = simulation.nextNumber();
+        int id = simulation.nextUniqueNumber();
         long millis = site.medianClockMillis();
         long sentMillis = Math.max(millis, simulation.millis());
 
@@ -191,7 +191,7 @@ final class Primary implements ScheduledTaskThread {
                 .add(ByteBuffer.allocate(Integer.BYTES).putInt(0, id), 0, Integer.BYTES, 0)
                 .build();
         proposer.propose(batch, outcome -> {
-            simulation.recordOutcomeIf(history.hasReadSeal, Outcome.SEND_REJECTED_AFTER_SEAL);
+            simulation.recordOutcomeIf(history.hasDetectedBackupSeal, Outcome.SEND_REJECTED_AFTER_SEAL);
             if (outcome.isDone()) {
                 site.log("acknowledges message " + id + " in entry " + lastIndex());
                 long offset = state.queues().maxOffset(topicId(), 0) - 1;
@@ -224,14 +224,14 @@ final class Primary implements ScheduledTaskThread {
                 site.log("trims its log up to entry " + index);
                 history.trimIndex = Math.max(history.trimIndex, index);
                 raft.trim(index - 1); // The term of the last deleted entry stays readable.
-                simulation.recordOutcomeIf(status().getGapsCount() > 0, Outcome.BACKUP_GAP);
+                simulation.recordOutcomeIf(backupStatus().getGapsCount() > 0, Outcome.BACKUP_GAP);
             }
         });
     }
 
     void changeUsers() {
         site.log("changes its users");
-        var version = new SettingsVersion(new UUID(1, 1), 1, Simulation.GROUP, simulation.nextNumber());
+        var version = new SettingsVersion(new UUID(1, 1), 1, Simulation.GROUP, simulation.nextUniqueNumber());
         propose(new ReplaceClusterSettings(
                 site.medianClockMillis(), ReplaceClusterSettings.NO_BASE_VERSION, version, ByteBuffer.allocate(0)));
     }
@@ -255,18 +255,18 @@ final class Primary implements ScheduledTaskThread {
         return error.isEmpty();
     }
 
-    Optional<Mark> handOverMark() {
-        return Optional.of(status().getHandOverMark())
+    Optional<IssuedHandOverMark> handOverMark() {
+        return Optional.of(backupStatus().getHandOverMark())
                 .filter(text -> !text.isEmpty())
-                .map(text -> new Mark(text, history, store));
+                .map(text -> new IssuedHandOverMark(text, history, store));
     }
 
-    BackupInfo status() {
+    BackupInfo backupStatus() {
         return archiver.status();
     }
 
-    boolean hasState(BackupInfo.State wanted) {
-        return status().getState() == wanted;
+    boolean hasBackupState(BackupInfo.State wanted) {
+        return backupStatus().getState() == wanted;
     }
 
     boolean isFenced() {
@@ -284,7 +284,7 @@ final class Primary implements ScheduledTaskThread {
 
     /** Timers fire late, because idle ticks of the archiver would take most of a seed's time. */
     @Override
-    public Runnable after(long millis, Runnable task) {
+    public Runnable scheduleAfter(long millis, Runnable task) {
         return schedule(Math.max(millis, TIMER_MILLIS_MIN), task);
     }
 

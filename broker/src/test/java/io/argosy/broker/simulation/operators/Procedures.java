@@ -34,13 +34,14 @@ final class Procedures {
         primary.site.network.down = false;
         other.network.down = false;
         simulation.advanceTime(2 * Primary.BACKUP_INTERVAL.toMillis());
-        if (primary.hasState(BackupInfo.State.HANDING_OVER) || primary.hasState(BackupInfo.State.HANDED_OVER)) {
+        if (primary.hasBackupState(BackupInfo.State.HANDING_OVER)
+                || primary.hasBackupState(BackupInfo.State.HANDED_OVER)) {
             primary.changeBackup(Action.CANCEL_HAND_OVER);
         }
         if (primary.isFenced()) {
             return;
         }
-        boolean usable = primary.store.isIntact() && primary.hasState(BackupInfo.State.ARCHIVING);
+        boolean usable = primary.store.isIntact() && primary.hasBackupState(BackupInfo.State.ARCHIVING);
         Procedures procedures = new Procedures(usable ? primary : backUpToNewStore(primary), other);
         Optional<Primary> before = other.primary();
         switch (simulation.random.nextInt(6)) {
@@ -50,9 +51,9 @@ final class Procedures {
             default -> procedures.restoreToATime();
         }
         // Only a restore shows whether a wrong clock has misdated the backup of the promoted site.
-        if (Arrays.stream(other.skewMillis).anyMatch(skew -> skew != 0)) {
+        if (Arrays.stream(other.clockSkewMillis).anyMatch(skew -> skew != 0)) {
             other.primary()
-                    .filter(promoted -> promoted.hasState(BackupInfo.State.ARCHIVING)
+                    .filter(promoted -> promoted.hasBackupState(BackupInfo.State.ARCHIVING)
                             && before.filter(promoted::equals).isEmpty())
                     .ifPresent(promoted -> new Procedures(promoted, primary.site).restoreToATime());
         }
@@ -60,7 +61,7 @@ final class Procedures {
 
     static Primary backUpToNewStore(Primary primary) {
         Primary restarted = primary.restart(new ObservedStore(primary.site.simulation));
-        changeBackup(restarted, restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+        changeBackup(restarted, restarted.hasBackupState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         awaitState(restarted, BackupInfo.State.ARCHIVING);
         return restarted;
     }
@@ -98,7 +99,7 @@ final class Procedures {
         long index = primary.lastIndex();
         require(
                 simulation.await(TIMEOUT, () -> primary.store.uploadedIndex(primary.history) >= index),
-                () -> "no upload: " + primary.status());
+                () -> "no upload: " + primary.backupStatus());
         promote(awaitStandby(Optional.of(time)), simulation.oneIn(2), Optional.empty());
         simulation.recordOutcome(Outcome.RESTORE_TO_A_TIME);
     }
@@ -109,7 +110,7 @@ final class Procedures {
         Standby standby = otherSite
                 .standby()
                 .filter(running -> running.settings.equals(settings))
-                .orElseGet(() -> otherSite.run(new Standby(otherSite, settings)));
+                .orElseGet(() -> otherSite.replaceClusterWith(new Standby(otherSite, settings)));
         RestoreState wanted = to.isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING;
         boolean ready = simulation.await(TIMEOUT, () -> {
             primary.send();
@@ -121,7 +122,7 @@ final class Procedures {
     }
 
     /** Promotes while uploads arrive or the store fails. After a failure of the store, the command is repeated. */
-    private void promote(Standby standby, boolean takeOver, Optional<Primary.Mark> mark) {
+    private void promote(Standby standby, boolean takeOver, Optional<Primary.IssuedHandOverMark> mark) {
         Operator.interruptPromotion(
                 otherSite,
                 takeOver && simulation.oneIn(2) ? () -> otherSite.network.down = true : primary::sendAndUpload);
@@ -147,7 +148,7 @@ final class Procedures {
         group.send();
         require(
                 simulation.await(TIMEOUT, () -> group.history.messages.size() > before),
-                () -> "a send fails: " + group.status());
+                () -> "a send fails: " + group.backupStatus());
     }
 
     private static void changeBackup(Primary group, Action action) {
@@ -156,8 +157,8 @@ final class Procedures {
 
     private static void awaitState(Primary group, BackupInfo.State state) {
         require(
-                group.site.simulation.await(TIMEOUT, () -> group.hasState(state)),
-                () -> "the backup is not " + state + ": " + group.status());
+                group.site.simulation.await(TIMEOUT, () -> group.hasBackupState(state)),
+                () -> "the backup is not " + state + ": " + group.backupStatus());
     }
 
     private static void require(boolean holds, Supplier<String> detail) {

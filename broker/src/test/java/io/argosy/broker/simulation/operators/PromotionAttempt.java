@@ -16,12 +16,13 @@ import java.util.Optional;
 final class PromotionAttempt {
     private final Simulation simulation;
     private final Standby standby;
-    private final Optional<Primary.Mark> mark;
+    private final Optional<Primary.IssuedHandOverMark> mark;
     private final PromoteStandbyRequest request;
     private PromotionReport printedReport = PromotionReport.getDefaultInstance();
     private String error = "";
 
-    PromotionAttempt(Standby standby, boolean takeOver, Optional<Primary.Mark> mark, List<String> acceptedLosses) {
+    PromotionAttempt(
+            Standby standby, boolean takeOver, Optional<Primary.IssuedHandOverMark> mark, List<String> acceptedLosses) {
         this.simulation = standby.site.simulation;
         this.standby = standby;
         this.mark = mark;
@@ -30,7 +31,7 @@ final class PromotionAttempt {
                 .setExpectedMark(
                         simulation.bug == PlantedBug.MARK_IS_IGNORED
                                 ? ""
-                                : mark.map(Primary.Mark::text).orElse(""))
+                                : mark.map(Primary.IssuedHandOverMark::text).orElse(""))
                 .addAllAcceptedLosses(acceptedLosses)
                 .build();
     }
@@ -40,7 +41,7 @@ final class PromotionAttempt {
     }
 
     /** Returns the values of {@code --accept-loss} that the command has suggested. */
-    List<String> suggestedLosses() {
+    List<String> lossesSuggestedToAccept() {
         return printedReport.getChecksList().stream()
                 .map(PromotionCheck::getLoss)
                 .filter(loss -> !loss.isEmpty())
@@ -51,7 +52,7 @@ final class PromotionAttempt {
     Optional<Primary> run() {
         Site site = standby.site;
         ObservedStore store = standby.settings.sourceStore();
-        int position = simulation.random.nextInt(site.skewMillis.length);
+        int position = simulation.random.nextInt(site.clockSkewMillis.length);
         site.log("promotes at replica " + (position + 1) + (request.getTakeOver() ? " --take-over" : " --copy")
                 + mark.map(expected -> " --expect-mark " + expected.text()).orElse("") + " accepting "
                 + request.getAcceptedLossesList());
@@ -59,48 +60,48 @@ final class PromotionAttempt {
         int sealsBefore = store.sealCount();
         Promotion promotion;
         try {
-            printedReport = standby.replica(position).check(request);
-            Optional<String> failures = PromotionReports.failures(printedReport);
+            printedReport = standby.replica(position).checkPromotion(request);
+            Optional<String> failures = PromotionReports.describeFailures(printedReport);
             if (failures.isPresent()) {
-                return failed(
+                return handleFailure(
                         failures.get() + (printedReport.getFenced() ? "; " + PromotionReports.FENCED_NOTICE : ""),
                         sealsBefore);
             }
             site.log("prints " + PromotionReports.operatorNotices(printedReport));
             promotion = standby.replica(position).promote(request, PassedOnBy.getDefaultInstance());
         } catch (PromotionRejectedException | IOException e) {
-            return failed(String.valueOf(e.getMessage()), sealsBefore);
+            return handleFailure(String.valueOf(e.getMessage()), sealsBefore);
         } finally {
             site.network.cancelInterruption();
         }
         site.log("is promoted at entry " + promotion.getEndIndex() + " of timeline " + promotion.getTimeline());
-        Primary promoted =
-                site.run(Primary.fromPromotion(site, standby.settings.backup(), standby.finishPromotion(promotion)));
+        Primary promoted = site.replaceClusterWith(
+                Primary.fromPromotion(site, standby.settings.backupStore(), standby.finishPromotion(promotion)));
         checker.check(printedReport, promotion, promoted);
-        mark.ifPresent(expected -> expected.author().handedOver = true);
+        mark.ifPresent(expected -> expected.issuerHistory().handedOver = true);
         simulation.recordOutcome(
                 mark.isPresent()
                         ? Outcome.PLANNED_HAND_OVER
                         : request.getTakeOver() ? Outcome.UNPLANNED_TAKE_OVER : Outcome.COPY);
-        simulation.recordOutcomeIf(site.skewMillis[position] != 0, Outcome.PROMOTION_AT_A_WRONG_CLOCK);
+        simulation.recordOutcomeIf(site.clockSkewMillis[position] != 0, Outcome.PROMOTION_AT_A_WRONG_CLOCK);
         simulation.recordOutcomeIf(
                 promotion.getEndIndex() > printedReport.getEndIndex(), Outcome.UPLOAD_DURING_PROMOTION);
         return Optional.of(promoted);
     }
 
-    private Optional<Primary> failed(String message, int sealsBefore) {
+    private Optional<Primary> handleFailure(String message, int sealsBefore) {
         error = message;
         standby.site.log("is not promoted: " + message);
         ObservedStore store = standby.settings.sourceStore();
         boolean sealedNow = store.sealCount() > sealsBefore;
         // If the response to an earlier seal was lost, only the store can tell that it was written.
-        boolean mustSaySo = sealedNow || (standby.hasSealed && store.isIntact() && !standby.site.network.down);
-        standby.hasSealed |= sealedNow;
+        boolean mustSaySo = sealedNow || (standby.hasSealedBackup && store.isIntact() && !standby.site.network.down);
+        standby.hasSealedBackup |= sealedNow;
         Rule.NO_SILENT_FENCE.require(
                 !mustSaySo || message.contains("primary is fenced") || message.contains("primary may be fenced"),
                 () -> message);
-        for (PromotionCheck check : PromotionReports.checksWith(printedReport, CheckResult.CHECK_RESULT_FAILED)) {
-            Outcome.rejectionBy(check.getName()).ifPresent(simulation::recordOutcome);
+        for (PromotionCheck check : PromotionReports.checksWithResult(printedReport, CheckResult.CHECK_RESULT_FAILED)) {
+            Outcome.forFailedCheck(check.getName()).ifPresent(simulation::recordOutcome);
         }
         return Optional.empty();
     }

@@ -27,15 +27,15 @@ final class ReplicaData implements ReplayTarget {
     final Membership membership;
     final InMemoryStateStore store;
 
-    private final LogPosition base;
+    private final LogPosition basePosition;
     private final List<LogEntry> log = new ArrayList<>();
     private final ReplicatedState state;
 
-    private ReplicaData(Membership membership, InMemoryStateStore store, LogPosition base) {
+    private ReplicaData(Membership membership, InMemoryStateStore store, LogPosition basePosition) {
         this.membership = membership;
         this.store = store;
         this.state = ReplicatedState.of(store);
-        this.base = base;
+        this.basePosition = basePosition;
     }
 
     /** Creates the data of a replica that is being restored. */
@@ -78,8 +78,9 @@ final class ReplicaData implements ReplayTarget {
     /** Returns the log, preceded by a placeholder that has the index and the term of the last deleted entry. */
     List<LogEntry> logWithBase() {
         List<LogEntry> entries = new ArrayList<>(log);
-        if (base.index() > 0) {
-            entries.add(0, LogEntry.of(base.index(), base.term(), EntryType.NOOP, ByteBuffer.allocate(0)));
+        if (basePosition.index() > 0) {
+            entries.add(
+                    0, LogEntry.of(basePosition.index(), basePosition.term(), EntryType.NOOP, ByteBuffer.allocate(0)));
         }
         return entries;
     }
@@ -102,17 +103,17 @@ final class ReplicaData implements ReplayTarget {
 
     @Override
     public long firstIndex() {
-        return base.index() + 1;
+        return basePosition.index() + 1;
     }
 
     @Override
     public long lastIndex() {
-        return base.index() + log.size();
+        return basePosition.index() + log.size();
     }
 
     @Override
     public long lastTerm() {
-        return log.isEmpty() ? base.term() : lastEntry().term();
+        return log.isEmpty() ? basePosition.term() : lastEntry().term();
     }
 
     @Override

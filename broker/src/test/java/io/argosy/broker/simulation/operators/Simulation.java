@@ -38,7 +38,7 @@ final class Simulation {
     private final List<String> events = new ArrayList<>();
     private final Set<Outcome> outcomes = EnumSet.noneOf(Outcome.class);
     private Optional<Throwable> failure = Optional.empty();
-    private int lastNumber;
+    private int lastUniqueNumber;
 
     private Simulation(long seed, PlantedBug bug, Path directory) {
         this.random = new SplittableRandom(seed);
@@ -102,8 +102,8 @@ final class Simulation {
         return new UUID(random.nextLong(), random.nextLong());
     }
 
-    int nextNumber() {
-        return ++lastNumber;
+    int nextUniqueNumber() {
+        return ++lastUniqueNumber;
     }
 
     void log(String event) {

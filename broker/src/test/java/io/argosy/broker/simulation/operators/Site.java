@@ -9,7 +9,7 @@ final class Site {
     final StoreNetwork network = new StoreNetwork();
 
     /** How far the clock of each replica is ahead. */
-    final long[] skewMillis;
+    final long[] clockSkewMillis;
 
     private final String name;
     private Optional<Primary> primary = Optional.empty();
@@ -18,7 +18,7 @@ final class Site {
     Site(Simulation simulation, String name) {
         this.simulation = simulation;
         this.name = name;
-        this.skewMillis = new long[simulation.oneIn(3) ? 3 : 1];
+        this.clockSkewMillis = new long[simulation.oneIn(3) ? 3 : 1];
     }
 
     Optional<Primary> primary() {
@@ -29,13 +29,13 @@ final class Site {
         return standby;
     }
 
-    Primary run(Primary next) {
+    Primary replaceClusterWith(Primary next) {
         stop();
         primary = Optional.of(next);
         return next;
     }
 
-    Standby run(Standby next) {
+    Standby replaceClusterWith(Standby next) {
         stop();
         standby = Optional.of(next);
         return next;
@@ -49,7 +49,7 @@ final class Site {
 
     /** Returns the median of the replicas' clocks, which a running broker group uses. */
     long medianClockMillis() {
-        long[] sorted = skewMillis.clone();
+        long[] sorted = clockSkewMillis.clone();
         Arrays.sort(sorted);
         return simulation.millis() + sorted[sorted.length / 2];
     }

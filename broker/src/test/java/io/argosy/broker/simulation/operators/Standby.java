@@ -32,12 +32,12 @@ final class Standby {
 
     /**
      * @param sourceStore the store in {@code restore.from}
-     * @param backup the store in {@code backup.url}
+     * @param backupStore the store in {@code backup.url}
      * @param smallDisk whether the restored log fills the disk of the last replica
      */
     record Settings(
             ObservedStore sourceStore,
-            ObservedStore backup,
+            ObservedStore backupStore,
             Optional<Instant> targetTime,
             boolean salvage,
             boolean smallDisk) {
@@ -50,7 +50,7 @@ final class Standby {
     final Settings settings;
 
     /** Whether a promotion of this standby has written a seal. */
-    boolean hasSealed;
+    boolean hasSealedBackup;
 
     private final Simulation simulation;
     private final List<Replica> replicas = new ArrayList<>();
@@ -61,9 +61,9 @@ final class Standby {
         this.simulation = site.simulation;
         site.log("restores " + settings.sourceStore.url()
                 + settings.targetTime.map(time -> " to " + time).orElse("") + " with backup.url "
-                + settings.backup.url()
+                + settings.backupStore.url()
                 + (settings.salvage ? " as a salvage" : ""));
-        for (int id = 1; id <= site.skewMillis.length; id++) {
+        for (int id = 1; id <= site.clockSkewMillis.length; id++) {
             replicas.add(new Replica(id));
         }
         replicas.forEach(Replica::poll);
@@ -90,7 +90,7 @@ final class Standby {
         return replicas.stream().map(replica -> replica.process.info()).toList();
     }
 
-    /** @param position the replica's position in {@link Site#skewMillis} */
+    /** @param position the replica's position in {@link Site#clockSkewMillis} */
     RestoringReplica replica(int position) {
         return replicas.get(position).process;
     }
@@ -123,7 +123,7 @@ final class Standby {
 
         private RestoringReplica start() {
             Map<ReplicaId, InetSocketAddress> peers = new TreeMap<>();
-            IntStream.rangeClosed(1, site.skewMillis.length)
+            IntStream.rangeClosed(1, site.clockSkewMillis.length)
                     .forEach(peer -> peers.put(new ReplicaId(peer), UNUSED_ADDRESS));
             RaftConfig raft = new RaftConfig(
                     Simulation.GROUP,
@@ -139,7 +139,7 @@ final class Standby {
                         new RestoreConfig(
                                 settings.sourceStore.url(), settings.targetTime, Optional.empty(), settings.salvage),
                         () -> settings.sourceStore.openForStandby(site.network),
-                        Optional.of(() -> settings.backup.openForStandby(site.network)),
+                        Optional.of(() -> settings.backupStore.openForStandby(site.network)),
                         Primary.BACKUP_INTERVAL,
                         raft,
                         disk,
@@ -159,7 +159,7 @@ final class Standby {
         }
 
         private long clockMillis() {
-            return simulation.millis() + site.skewMillis[id - 1];
+            return simulation.millis() + site.clockSkewMillis[id - 1];
         }
 
         void poll() {
@@ -189,7 +189,7 @@ final class Standby {
                     .map(other -> new RestorePeers.Peer(
                             other.id,
                             new HostPort("unused", 1),
-                            Optional.of(other.process.sync(pause)),
+                            Optional.of(other.process.handlePeerStateQuery(pause)),
                             Optional.empty(),
                             ""))
                     .toList();

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Test;
 class AuditLogTest {
 
     private final StateStore store = new InMemoryStateStore();
-    private AuditLog changes = new AuditLog(store);
-    private long index;
+    private AuditLog auditLog = new AuditLog(store);
+    private long logIndex;
 
-    private long propose(long about, String text, long millis) {
+    private long applyAuditEvent(long about, String text, long millis) {
         ByteBuffer payload =
                 new RecordAuditEvent(millis, about, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))).encode();
-        return (Long) changes.sequence(LogEntry.of(++index, 1, EntryType.COMMAND, payload), payload, millis);
+        return (Long) auditLog.applyInMemory(LogEntry.of(++logIndex, 1, EntryType.COMMAND, payload), payload, millis);
     }
 
     private long recordEvent(String room, int kept, String text) {
@@ -33,13 +33,13 @@ class AuditLogTest {
                         kept,
                         ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)))
                 .encode();
-        return (Long) changes.sequence(LogEntry.of(++index, 1, EntryType.COMMAND, payload), payload, 1);
+        return (Long) auditLog.applyInMemory(LogEntry.of(++logIndex, 1, EntryType.COMMAND, payload), payload, 1);
     }
 
-    private void write() {
+    private void writeToStore() {
         try (StateStore.Batch batch = store.newBatch()) {
-            changes.index(batch);
-            store.write(batch, index);
+            auditLog.writeChanges(batch);
+            store.write(batch, logIndex);
         }
     }
 
@@ -56,42 +56,42 @@ class AuditLogTest {
 
     @Test
     void eventsAreListedNewestFirstWithTheirOutcomes() {
-        long first = propose(RecordAuditEvent.NEW_EVENT, "a", 10);
-        long second = propose(RecordAuditEvent.NEW_EVENT, "b", 20);
-        propose(first, "done", 30);
-        write();
-        propose(RecordAuditEvent.NEW_EVENT, "c", 40);
-        propose(second, "refused", 50);
-        write();
+        long first = applyAuditEvent(RecordAuditEvent.NEW_EVENT, "a", 10);
+        long second = applyAuditEvent(RecordAuditEvent.NEW_EVENT, "b", 20);
+        applyAuditEvent(first, "done", 30);
+        writeToStore();
+        applyAuditEvent(RecordAuditEvent.NEW_EVENT, "c", 40);
+        applyAuditEvent(second, "refused", 50);
+        writeToStore();
 
-        assertThat(texts(changes.newestEvents(0, 0, 10))).containsExactly("3 c", "2 b refused", "1 a done");
-        assertThat(texts(changes.newestEvents(0, 20, 10))).containsExactly("3 c", "2 b refused");
-        assertThat(texts(changes.newestEvents(3, 0, 1))).containsExactly("2 b refused");
-        assertThat(changes.newestEvents(0, 0, 1).get(0).millis()).isEqualTo(40);
+        assertThat(texts(auditLog.newestEvents(0, 0, 10))).containsExactly("3 c", "2 b refused", "1 a done");
+        assertThat(texts(auditLog.newestEvents(0, 20, 10))).containsExactly("3 c", "2 b refused");
+        assertThat(texts(auditLog.newestEvents(3, 0, 1))).containsExactly("2 b refused");
+        assertThat(auditLog.newestEvents(0, 0, 1).get(0).millis()).isEqualTo(40);
     }
 
     @Test
     void sequenceNumbersContinueAfterARestart() {
-        propose(RecordAuditEvent.NEW_EVENT, "a", 10);
-        propose(1, "done", 11);
-        write();
+        applyAuditEvent(RecordAuditEvent.NEW_EVENT, "a", 10);
+        applyAuditEvent(1, "done", 11);
+        writeToStore();
 
-        changes = new AuditLog(store);
+        auditLog = new AuditLog(store);
 
-        assertThat(propose(RecordAuditEvent.NEW_EVENT, "b", 20)).isEqualTo(2);
+        assertThat(applyAuditEvent(RecordAuditEvent.NEW_EVENT, "b", 20)).isEqualTo(2);
     }
 
     @Test
     void oldestEventsAreEvictedAndTheirLateOutcomesIgnored() {
         for (int i = 1; i <= AuditLog.EVENTS_MAX + 2; i++) {
-            propose(RecordAuditEvent.NEW_EVENT, "x", i);
+            applyAuditEvent(RecordAuditEvent.NEW_EVENT, "x", i);
         }
-        write();
-        propose(2, "done", 1);
-        propose(3, "done", 1);
-        write();
+        writeToStore();
+        applyAuditEvent(2, "done", 1);
+        applyAuditEvent(3, "done", 1);
+        writeToStore();
 
-        List<AuditEvent> kept = changes.newestEvents(0, 0, 2 * AuditLog.EVENTS_MAX);
+        List<AuditEvent> kept = auditLog.newestEvents(0, 0, 2 * AuditLog.EVENTS_MAX);
         assertThat(kept).hasSize(AuditLog.EVENTS_MAX);
         assertThat(texts(kept.subList(AuditLog.EVENTS_MAX - 1, AuditLog.EVENTS_MAX)))
                 .containsExactly("3 x done");
@@ -102,23 +102,23 @@ class AuditLogTest {
 
     @Test
     void auditCategoryEvictsOnlyItsOwnEvents() {
-        propose(RecordAuditEvent.NEW_EVENT, "before rooms", 1);
+        applyAuditEvent(RecordAuditEvent.NEW_EVENT, "before rooms", 1);
         recordEvent("rights", 10, "create user");
         long first = recordEvent("change:shop", 3, "a");
         for (int i = 0; i < AuditLog.EVENTS_MAX + 10; i++) {
             recordEvent("change:neighbour", 3, "noise");
             if (i % 1000 == 0) {
-                write();
+                writeToStore();
             }
         }
-        propose(first, "done", 1);
-        propose(first + 1, "an outcome of noise that is forgotten", 1);
-        write();
+        applyAuditEvent(first, "done", 1);
+        applyAuditEvent(first + 1, "an outcome of noise that is forgotten", 1);
+        writeToStore();
 
-        assertThat(texts(changes.newestEvents(0, 0, 100)))
+        assertThat(texts(auditLog.newestEvents(0, 0, 100)))
                 .hasSize(6)
                 .endsWith("3 a done", "2 create user", "1 before rooms");
-        assertThat(texts(changes.newestEvents(0, 0, 2, note -> !text(note).equals("noise"))))
+        assertThat(texts(auditLog.newestEvents(0, 0, 2, note -> !text(note).equals("noise"))))
                 .containsExactly("3 a done", "2 create user");
         int[] rows = {0};
         store.scan(StateStore.Family.META, new byte[] {'c'}, new byte[] {'d'}, (key, value) -> ++rows[0] > 0);
@@ -130,15 +130,15 @@ class AuditLogTest {
     void auditCategoriesSurviveARestart() {
         for (int i = 0; i < 5; i++) {
             recordEvent("read:anna", 3, "r" + i);
-            write();
+            writeToStore();
         }
 
-        changes = new AuditLog(store);
+        auditLog = new AuditLog(store);
 
         assertThat(recordEvent("read:anna", 3, "r5")).isEqualTo(6);
-        propose(4, "done", 1);
-        propose(3, "late", 1);
-        write();
-        assertThat(texts(changes.newestEvents(0, 0, 10))).containsExactly("6 r5", "5 r4", "4 r3 done");
+        applyAuditEvent(4, "done", 1);
+        applyAuditEvent(3, "late", 1);
+        writeToStore();
+        assertThat(texts(auditLog.newestEvents(0, 0, 10))).containsExactly("6 r5", "5 r4", "4 r3 done");
     }
 }

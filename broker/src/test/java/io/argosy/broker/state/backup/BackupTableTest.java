@@ -3,9 +3,9 @@ package io.argosy.broker.state.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.ReplicatedState;
-import io.argosy.broker.state.backup.BackupState.Fork;
 import io.argosy.broker.state.backup.BackupState.Gap;
 import io.argosy.broker.state.backup.BackupState.Mode;
+import io.argosy.broker.state.backup.BackupState.TimelineFork;
 import io.argosy.broker.state.command.BackupProgress;
 import io.argosy.broker.state.command.BackupTimeline;
 import io.argosy.broker.state.command.BeginBackupTimeline;
@@ -34,11 +34,11 @@ final class BackupTableTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final ReplicatedState state = ReplicatedState.of(store);
-    private long index;
+    private long logIndex;
 
     /** Applies the command, and checks that a restart would load the same state. */
     private BackupState apply(Command command) {
-        state.machine().apply(List.of(LogEntry.of(++index, 1, EntryType.COMMAND, command.encode())));
+        state.machine().apply(List.of(LogEntry.of(++logIndex, 1, EntryType.COMMAND, command.encode())));
         assertThat(new BackupTable(store, state.features()).current())
                 .isEqualTo(state.backup().current());
         return state.backup().current();
@@ -49,15 +49,15 @@ final class BackupTableTest {
     }
 
     /** Enables backup, and fills the log up to index 100. */
-    private void enable() {
+    private void enableBackup() {
         configure(Action.ENABLE);
         apply(new BeginBackupTimeline(1, FIRST_TIMELINE, 0));
-        while (index < 100) {
+        while (logIndex < 100) {
             apply(new TrimLog(1, 0));
         }
     }
 
-    private BackupState progress(long nowMillis, long record, long archivedIndex, long checkpointIndex) {
+    private BackupState recordBackupProgress(long nowMillis, long record, long archivedIndex, long checkpointIndex) {
         BackupProgress progress = new BackupProgress(
                 record, archivedIndex, archivedIndex * 10, checkpointIndex, checkpointIndex * 10, 1, 1, 0, "");
         return apply(new RecordBackupProgress(nowMillis, FIRST_TIMELINE.id(), false, progress));
@@ -65,18 +65,18 @@ final class BackupTableTest {
 
     @Test
     void trimmingArchivedEntriesRecordsNoBackupGap() {
-        enable();
-        progress(1, 1, 50, 0);
+        enableBackup();
+        recordBackupProgress(1, 1, 50, 0);
 
         assertThat(apply(new TrimLog(2, 50)).gaps()).isEmpty();
     }
 
     @Test
     void trimmingEntriesOlderThanTheBackupRecordsNoGap() {
-        while (index < 29) {
+        while (logIndex < 29) {
             apply(new TrimLog(1, 0));
         }
-        enable();
+        enableBackup();
 
         assertThat(apply(new TrimLog(2, 30)).gapsTotal()).isZero();
         assertThat(apply(new TrimLog(3, 40)).gaps()).containsExactly(new Gap(31, 40, 1, 3, 0));
@@ -84,8 +84,8 @@ final class BackupTableTest {
 
     @Test
     void gapAfterAResetCoversOnlyEntriesMissingFromAllTimelines() {
-        enable();
-        progress(1, 1, 50, 40);
+        enableBackup();
+        recordBackupProgress(1, 1, 50, 40);
         configure(Action.RESET);
         apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0));
         configure(Action.RESET);
@@ -96,7 +96,7 @@ final class BackupTableTest {
 
     @Test
     void stateWithoutAStartIndexIsReadable() {
-        enable();
+        enableBackup();
         byte[] stored = state.backup().current().encode();
 
         assertThat(BackupState.decode(Arrays.copyOf(stored, stored.length - Long.BYTES)))
@@ -105,39 +105,39 @@ final class BackupTableTest {
 
     @Test
     void trimsOfUnarchivedEntriesExtendOneGapUntilTheNextRestorableCheckpoint() {
-        enable();
-        progress(1, 1, 50, 40);
+        enableBackup();
+        recordBackupProgress(1, 1, 50, 40);
 
         apply(new TrimLog(2000, 51));
         apply(new TrimLog(3000, 60));
 
-        assertThat(progress(3000, 2, 70, 40).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 0));
-        assertThat(progress(3000, 3, 80, 75).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 750));
+        assertThat(recordBackupProgress(3000, 2, 70, 40).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 0));
+        assertThat(recordBackupProgress(3000, 3, 80, 75).gaps()).containsExactly(new Gap(51, 60, 500, 3000, 750));
         assertThat(apply(new TrimLog(4000, 90)).gapsTotal()).isEqualTo(2);
     }
 
     @Test
     void closedGapIsRemovedOnceOutsideTheRestoreWindow() {
-        enable();
+        enableBackup();
         apply(new TrimLog(2, 60));
-        progress(2, 1, 80, 75);
+        recordBackupProgress(2, 1, 80, 75);
 
-        BackupState later = progress(BackupState.WINDOW_DEFAULT.toMillis() + 751, 2, 90, 75);
+        BackupState later = recordBackupProgress(BackupState.RESTORE_WINDOW_DEFAULT.toMillis() + 751, 2, 90, 75);
 
         assertThat(later.gaps()).isEmpty();
         assertThat(later.gapsTotal()).isEqualTo(1);
     }
 
     @Test
-    void shorterWindowKeepsGapsDuringItsGracePeriod() {
+    void shorterRestoreWindowKeepsBackupGapsDuringItsGracePeriod() {
         apply(new RaiseFeatureLevel(1, Feature.BACKUP_WINDOW_GRACE.level()));
-        enable();
+        enableBackup();
         apply(new TrimLog(2, 60));
-        progress(2, 1, 80, 75);
+        recordBackupProgress(2, 1, 80, 75);
         apply(new ConfigureBackup(1_000, Action.ALTER, Duration.ofMinutes(1)));
 
-        assertThat(progress(3_600_999, 2, 90, 75).gaps()).hasSize(1);
-        assertThat(progress(3_601_000, 3, 90, 75).gaps()).isEmpty();
+        assertThat(recordBackupProgress(3_600_999, 2, 90, 75).gaps()).hasSize(1);
+        assertThat(recordBackupProgress(3_601_000, 3, 90, 75).gaps()).isEmpty();
     }
 
     @Test
@@ -149,10 +149,10 @@ final class BackupTableTest {
 
     @Test
     void lateCommandsOfAnEarlierLeaderOrTimelineHaveNoEffect() {
-        enable();
-        BackupState current = progress(1, 5, 50, 0);
+        enableBackup();
+        BackupState current = recordBackupProgress(1, 5, 50, 0);
 
-        assertThat(progress(1, 4, 40, 0)).isEqualTo(current);
+        assertThat(recordBackupProgress(1, 4, 40, 0)).isEqualTo(current);
         assertThat(apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0))).isEqualTo(current);
         assertThat(apply(new RecordBackupProgress(1, SECOND_TIMELINE.id(), true, BackupProgress.NONE)))
                 .isEqualTo(current);
@@ -160,8 +160,8 @@ final class BackupTableTest {
 
     @Test
     void groupFencedByATakeOverStaysFencedUntilReset() {
-        enable();
-        progress(1, 5, 50, 0);
+        enableBackup();
+        recordBackupProgress(1, 5, 50, 0);
         apply(new RecordBackupProgress(1, FIRST_TIMELINE.id(), true, BackupProgress.NONE));
 
         for (Action action : List.of(Action.ENABLE, Action.DISABLE, Action.HAND_OVER, Action.CANCEL_HAND_OVER)) {
@@ -171,7 +171,7 @@ final class BackupTableTest {
 
         assertThat(reset.mode()).isEqualTo(Mode.ON);
         assertThat(reset.timeline()).isEmpty();
-        assertThat(reset.parent()).contains(new Fork(FIRST_TIMELINE.id(), 50, false));
+        assertThat(reset.parent()).contains(new TimelineFork(FIRST_TIMELINE.id(), 50, false));
         assertThat(apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 50)).timeline())
                 .isEmpty();
         assertThat(apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0)).timeline())
@@ -179,10 +179,10 @@ final class BackupTableTest {
     }
 
     @Test
-    void restoredGroupIsNotFencedByTheHandOverThatItReplayed() {
-        enable();
+    void groupRestoredFromBackupIsNotFencedByAReplayedHandOverCommand() {
+        enableBackup();
         configure(Action.HAND_OVER);
-        Optional<Fork> end = Optional.of(new Fork(FIRST_TIMELINE.id(), index, true));
+        Optional<TimelineFork> end = Optional.of(new TimelineFork(FIRST_TIMELINE.id(), logIndex, true));
 
         state.backup().onRestored(end, 1);
         BackupState takenOver = apply(new TrimLog(1, 0));

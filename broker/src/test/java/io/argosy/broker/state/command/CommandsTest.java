@@ -160,7 +160,7 @@ class CommandsTest {
     }
 
     @Test
-    void copyPendingEncodingIsStable() {
+    void copyPendingToStoreCommandEncodingIsStable() {
         CopyPendingToStore keep = new CopyPendingToStore(
                 1, List.of(new CopyPendingToStore.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))), List.of());
         ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of()
@@ -229,7 +229,7 @@ class CommandsTest {
         assertThat(ConsumerGroupSettings.NONE.mergedWith(groupSettings())).isEqualTo(groupSettings());
         assertThat(groupSettings().mergedWith(ConsumerGroupSettings.NONE)).isEqualTo(groupSettings());
         assertThat(groupSettings().mergedWith(back))
-                .isEqualTo(TestSettings.startAt(ConsumerGroupSettings.StartPosition.LATEST));
+                .isEqualTo(TestSettings.groupStartingAt(ConsumerGroupSettings.StartPosition.LATEST));
     }
 
     @Test
@@ -272,7 +272,7 @@ class CommandsTest {
     }
 
     @Test
-    void batchWithAnInconsistentTableIsRejected() {
+    void batchWithAnInconsistentMessageTableIsRejected() {
         ByteBuffer bytes = ByteBuffer.allocate(batch().encode().remaining());
         bytes.put(batch().encode()).flip();
         for (int length : new int[] {-1, 2, 4, Integer.MAX_VALUE}) {

@@ -94,7 +94,7 @@ class MessageFilterTest {
     @ParameterizedTest
     @ValueSource(strings = {"*", "a", " a", "a b ", "'", "\u4ed8\u6b3e"})
     void everySendableTagIsValidInAFilter(String tag) {
-        assertThat(MessageAttributeRules.tag(tag)).isEmpty();
+        assertThat(MessageAttributeRules.checkTag(tag)).isEmpty();
         MessageFilter filter = MessageFilter.ofTags(tag.equals("*") ? "*||" : tag);
 
         assertThat(filter.matches(message(tag))).isTrue();

@@ -41,7 +41,7 @@ class SqlOracleTest {
         int held = 0;
         for (int i = 0; i < CONDITION_COUNT; i++) {
             String condition = randomOr(3);
-            Map<String, String> message = message();
+            Map<String, String> message = randomMessageProperties();
 
             Optional<SqlNode> ours = tryParse(condition);
             Optional<BooleanExpression> theirs = tryParseWithRocketMq(condition);
@@ -95,7 +95,7 @@ class SqlOracleTest {
         for (int i = 0; i < CONDITION_COUNT; i++) {
             String first = "(" + randomUnary(1) + ")";
             String second = "(" + randomUnary(1) + ")";
-            Map<String, String> message = message();
+            Map<String, String> message = randomMessageProperties();
             MessagePropertyLookup properties = name -> Optional.ofNullable(message.get(name));
 
             Optional<Object> value = tryParse(first + word + second).map(node -> node.evaluate(properties));
@@ -109,7 +109,7 @@ class SqlOracleTest {
     }
 
     @Test
-    void propertyMayBeOnEitherSide() {
+    void propertyMayBeOnEitherSideOfAComparison() {
         assertThat(evaluate(SqlParser.parse("TRUE = paid"), Map.of("paid", "true")))
                 .isTrue();
         assertThat(evaluate(SqlParser.parse("TRUE = paid"), Map.of("paid", "false")))
@@ -130,7 +130,7 @@ class SqlOracleTest {
             Optional<SqlNode> condition = tryParse(first + word + second);
             if (condition.isPresent()) {
                 SqlNode turned = SqlParser.parse(second + word + first);
-                Map<String, String> message = message();
+                Map<String, String> message = randomMessageProperties();
 
                 boolean holds = evaluate(condition.get(), message);
                 assertThat(evaluate(turned, message))
@@ -181,7 +181,7 @@ class SqlOracleTest {
         }
     }
 
-    private Map<String, String> message() {
+    private Map<String, String> randomMessageProperties() {
         Map<String, String> message = new HashMap<>();
         for (String name : PROPERTY_NAMES) {
             if (random.nextInt(4) > 0) {
@@ -221,10 +221,12 @@ class SqlOracleTest {
             case 3 -> randomUnary(depth) + " <= " + randomUnary(depth);
             case 4 ->
                 randomUnary(depth) + optionalNot() + " BETWEEN " + randomUnary(depth) + " AND " + randomUnary(depth);
-            case 5 -> randomUnary(depth) + optionalNot() + " IN (" + text() + ", " + text() + ")";
-            case 6 -> randomUnary(depth) + optionalNot() + " contains " + text();
-            case 7 -> randomUnary(depth) + optionalNot() + " STARTSWITH " + text();
-            case 8 -> randomUnary(depth) + optionalNot() + " ENDSWITH " + text();
+            case 5 ->
+                randomUnary(depth) + optionalNot() + " IN (" + randomStringLiteral() + ", " + randomStringLiteral()
+                        + ")";
+            case 6 -> randomUnary(depth) + optionalNot() + " contains " + randomStringLiteral();
+            case 7 -> randomUnary(depth) + optionalNot() + " STARTSWITH " + randomStringLiteral();
+            case 8 -> randomUnary(depth) + optionalNot() + " ENDSWITH " + randomStringLiteral();
             default -> randomUnary(depth);
         };
     }
@@ -235,7 +237,7 @@ class SqlOracleTest {
             case 1 -> "- " + randomUnary(depth);
             case 2 -> "+" + randomUnary(depth);
             case 3 -> depth > 0 ? "(" + randomOr(depth - 1) + ")" : pick(PROPERTY_NAMES);
-            case 4 -> text();
+            case 4 -> randomStringLiteral();
             case 5 -> pick(List.of("5", "7", "0", "99999999999", "12L", "7.5", "1e3", ".5"));
             case 6 -> pick(List.of("TRUE", "false", "NULL"));
             default -> pick(PROPERTY_NAMES);
@@ -246,7 +248,7 @@ class SqlOracleTest {
         return random.nextInt(3) == 0 ? " not" : "";
     }
 
-    private String text() {
+    private String randomStringLiteral() {
         return "'" + pick(VALUES).replace("'", "''") + "'";
     }
 

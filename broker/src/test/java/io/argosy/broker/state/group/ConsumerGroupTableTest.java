@@ -51,7 +51,7 @@ class ConsumerGroupTableTest {
     @Test
     void failedDeliveriesArePersistedWithOtherLeases() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 100));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 100));
         Lease nacked = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
         Lease inWork = new Lease(1, 5, 6, "me", 0, true);
         List<QueueChange> changes = List.of(
@@ -61,8 +61,9 @@ class ConsumerGroupTableTest {
 
         apply(groupTable, store, new UpdateConsumerProgress(1, List.of("group"), changes));
 
-        ConsumerGroupTable reopened = progressOf(store, topicId -> true, readableRanges(0, 100));
-        assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, nacked, inWork);
+        ConsumerGroupTable reopened = newGroupTable(store, topicId -> true, readableRanges(0, 100));
+        assertThat(reopened.copyProgress(QUEUE).orElseThrow().leases().values())
+                .containsExactly(inWork, nacked, inWork);
     }
 
     @Test
@@ -74,7 +75,7 @@ class ConsumerGroupTableTest {
     @Test
     void groupIsCreatedByTheFirstEntryThatReferencesIt() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
 
         apply(groupTable, store, new UpdateConsumerProgress(1000, List.of("b", "a"), List.of()));
         apply(groupTable, store, new UpdateConsumerProgress(2000, List.of("a", "c"), List.of()));
@@ -83,7 +84,7 @@ class ConsumerGroupTableTest {
         assertThat(groupTable.group("b").orElseThrow().groupId()).isEqualTo(1);
         assertThat(groupTable.group("a").orElseThrow().groupId()).isEqualTo(2);
         assertThat(groupTable.group("a").orElseThrow().createdMillis()).isEqualTo(1000);
-        assertThat(progressOf(store, topicId -> true, readableRanges(0, 0))
+        assertThat(newGroupTable(store, topicId -> true, readableRanges(0, 0))
                         .group("c")
                         .orElseThrow()
                         .groupId())
@@ -93,11 +94,12 @@ class ConsumerGroupTableTest {
     @Test
     void groupViewShowsOffsets() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 100));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 100));
         apply(
                 groupTable,
                 store,
-                update(1, new Opened(10), new Leased(10, 5, new Lease(1, 5, 6, "me", 0, false)), new Acked(11, 2)));
+                progressUpdateCommand(
+                        1, new Opened(10), new Leased(10, 5, new Lease(1, 5, 6, "me", 0, false)), new Acked(11, 2)));
 
         ConsumerGroupViews.GroupView view = groupTable.group("group").orElseThrow();
 
@@ -110,14 +112,14 @@ class ConsumerGroupTableTest {
     void deletedMessagesCountNeitherAsReadNorAsLag() {
         MapStore store = new MapStore();
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
-        var command = update(1, new Opened(10), new Leased(10, 5, inHand), new Acked(45, 10));
-        apply(progressOf(store, topicId -> true, readableRanges(0, 100)), store, command);
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(50, 100));
+        var command = progressUpdateCommand(1, new Opened(10), new Leased(10, 5, inHand), new Acked(45, 10));
+        apply(newGroupTable(store, topicId -> true, readableRanges(0, 100)), store, command);
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(50, 100));
 
         assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
-            assertThat(queue.base()).isEqualTo(10);
+            assertThat(queue.baseOffset()).isEqualTo(10);
             assertThat(queue.lag()).isEqualTo(45);
-            assertThat(queue.deletedUnread()).isEqualTo(35);
+            assertThat(queue.deletedUnreadCount()).isEqualTo(35);
         });
 
         apply(
@@ -126,16 +128,16 @@ class ConsumerGroupTableTest {
                 new UpdateConsumerProgress(999, List.of(), List.of(new QueueChange(QUEUE, new Advanced(50)))));
 
         assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
-            assertThat(queue.base()).isEqualTo(55);
+            assertThat(queue.baseOffset()).isEqualTo(55);
             assertThat(queue.lag()).isEqualTo(45);
-            assertThat(queue.deletedUnread()).isEqualTo(35);
+            assertThat(queue.deletedUnreadCount()).isEqualTo(35);
         });
     }
 
     @Test
     void millionsOfAcksAfterAGapStayInTheStoreUntilTheGapIsAcknowledged() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 3_000_000));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
             int count = Math.min(100_000, 3_000_000 - first);
             apply(
@@ -144,8 +146,8 @@ class ConsumerGroupTableTest {
                     new UpdateConsumerProgress(
                             1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
         }
-        ConsumerGroupTable restarted = progressOf(store, topicId -> true, readableRanges(0, 3_000_000));
-        assertThat(restarted.copyOf(QUEUE)).isEqualTo(groupTable.copyOf(QUEUE));
+        ConsumerGroupTable restarted = newGroupTable(store, topicId -> true, readableRanges(0, 3_000_000));
+        assertThat(restarted.copyProgress(QUEUE)).isEqualTo(groupTable.copyProgress(QUEUE));
         assertThat(singleQueue(restarted.group("group")).lag()).isEqualTo(1);
 
         apply(
@@ -153,10 +155,10 @@ class ConsumerGroupTableTest {
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
 
-        assertThat(store.map(StateStore.Family.PROGRESS)).hasSize(1);
-        assertThat(singleQueue(progressOf(store, topicId -> true, readableRanges(0, 3_000_000))
+        assertThat(store.rowsOf(StateStore.Family.PROGRESS)).hasSize(1);
+        assertThat(singleQueue(newGroupTable(store, topicId -> true, readableRanges(0, 3_000_000))
                                 .group("group"))
-                        .base())
+                        .baseOffset())
                 .isEqualTo(3_000_000);
     }
 
@@ -164,27 +166,27 @@ class ConsumerGroupTableTest {
     @Test
     void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(20, 20));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(20, 20));
         Leased expired = new Leased(0, 4, new Lease(1, 1999, 6, "me", 0, false));
         Leased active = new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false));
-        apply(groupTable, store, update(2000, expired, active, new Advanced(20)));
+        apply(groupTable, store, progressUpdateCommand(2000, expired, active, new Advanced(20)));
 
-        assertThat(singleQueue(groupTable.group("group")).deletedUnread()).isEqualTo(20);
+        assertThat(singleQueue(groupTable.group("group")).deletedUnreadCount()).isEqualTo(20);
     }
 
     @Test
     void pullGroupCountsCommittedMessagesAsConsumed() {
         MapStore store = new MapStore();
         apply(
-                progressOf(store, topicId -> true, readableRanges(0, 100)),
+                newGroupTable(store, topicId -> true, readableRanges(0, 100)),
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(50, 100));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(50, 100));
 
         assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
-            assertThat(queue.base()).isEqualTo(30);
+            assertThat(queue.baseOffset()).isEqualTo(30);
             assertThat(queue.lag()).isEqualTo(50);
-            assertThat(queue.deletedUnread()).isEqualTo(20);
+            assertThat(queue.deletedUnreadCount()).isEqualTo(20);
         });
         assertThat(groupTable.firstUnreadOffsets(QUEUE.topicId()))
                 .containsExactly(new ConsumerGroupViews.FirstUnreadOffset("group", 5, 30));
@@ -195,7 +197,7 @@ class ConsumerGroupTableTest {
                 new UpdateConsumerProgress(2, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(60)))));
 
         assertThat(singleQueue(groupTable.group("group")).lag()).isEqualTo(40);
-        assertThat(singleQueue(groupTable.group("group")).deletedUnread()).isEqualTo(20);
+        assertThat(singleQueue(groupTable.group("group")).deletedUnreadCount()).isEqualTo(20);
     }
 
     private static ConsumerGroupViews.QueueView singleQueue(Optional<ConsumerGroupViews.GroupView> group) {
@@ -206,7 +208,7 @@ class ConsumerGroupTableTest {
     @Test
     void deletingATopicDeletesItsConsumerProgress() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
         apply(
                 groupTable,
                 store,
@@ -214,11 +216,11 @@ class ConsumerGroupTableTest {
 
         StateStore.Batch batch = store.newBatch();
         groupTable.onTopicDeleted(QUEUE.topicId());
-        groupTable.index(batch);
+        groupTable.writeChanges(batch);
         store.write(batch, 2);
 
-        assertThat(groupTable.copyOf(QUEUE)).isEmpty();
-        assertThat(store.map(StateStore.Family.PROGRESS)).isEmpty();
+        assertThat(groupTable.copyProgress(QUEUE)).isEmpty();
+        assertThat(store.rowsOf(StateStore.Family.PROGRESS)).isEmpty();
     }
 
     @ParameterizedTest
@@ -227,7 +229,7 @@ class ConsumerGroupTableTest {
         Random random = new Random(seed);
         List<UpdateConsumerProgress> log = new ArrayList<>();
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
+        ConsumerGroupTable groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
         Map<GroupQueueKey, QueueProgress> ahead =
                 new java.util.TreeMap<>(java.util.Comparator.comparing(GroupQueueKey::toString));
 
@@ -236,16 +238,16 @@ class ConsumerGroupTableTest {
             log.add(command);
             apply(groupTable, store, command);
             if (random.nextInt(20) == 0) {
-                groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
+                groupTable = newGroupTable(store, topicId -> true, readableRanges(0, 0));
             }
         }
 
         MapStore replayed = new MapStore();
-        ConsumerGroupTable follower = progressOf(replayed, topicId -> true, readableRanges(0, 0));
+        ConsumerGroupTable follower = newGroupTable(replayed, topicId -> true, readableRanges(0, 0));
         log.forEach(command -> apply(follower, replayed, command));
         assertThat(store.dump()).isEqualTo(replayed.dump());
         for (Map.Entry<GroupQueueKey, QueueProgress> queue : ahead.entrySet()) {
-            assertThat(groupTable.copyOf(queue.getKey())).contains(queue.getValue());
+            assertThat(groupTable.copyProgress(queue.getKey())).contains(queue.getValue());
         }
     }
 
@@ -270,7 +272,7 @@ class ConsumerGroupTableTest {
         for (int i = random.nextInt(20); i >= 0; i--) {
             GroupQueueKey queue = new GroupQueueKey("g" + random.nextInt(2), 1, random.nextInt(3));
             QueueProgress progress = ahead.computeIfAbsent(queue, absent -> new QueueProgress());
-            long first = progress.base() + random.nextInt(6000);
+            long first = progress.baseOffset() + random.nextInt(6000);
             int count = 1 + random.nextInt(500);
             ProgressChange change = switch (random.nextInt(10)) {
                 case 0 -> new Advanced(first);
@@ -281,7 +283,7 @@ class ConsumerGroupTableTest {
                             first,
                             count,
                             new Lease(1 + random.nextInt(3), step, step, "c" + random.nextInt(3), 0, false));
-                case 6, 7 -> new Acked(progress.base(), count);
+                case 6, 7 -> new Acked(progress.baseOffset(), count);
                 default -> new Acked(first, count);
             };
             change.applyTo(progress);
@@ -293,17 +295,17 @@ class ConsumerGroupTableTest {
     private static void apply(ConsumerGroupTable groupTable, MapStore store, UpdateConsumerProgress command) {
         StateStore.Batch batch = store.newBatch();
         groupTable.apply(UpdateConsumerProgress.decode(command.encode()), command.timestampMillis());
-        groupTable.index(batch);
+        groupTable.writeChanges(batch);
         store.write(batch, store.appliedIndex() + 1);
     }
 
-    private static ConsumerGroupTable progressOf(
+    private static ConsumerGroupTable newGroupTable(
             StateStore store, IntPredicate topicExists, QueueOffsetRanges offsetRanges) {
         DeletionCounts deletions = new DeletionCounts(new TopicTable(store), offsetRanges, () -> true);
         return new ConsumerGroupTable(store, topicExists, topicId -> true, offsetRanges, deletions, () -> true);
     }
 
-    private static UpdateConsumerProgress update(long millis, ProgressChange... changes) {
+    private static UpdateConsumerProgress progressUpdateCommand(long millis, ProgressChange... changes) {
         List<QueueChange> ofQueue =
                 Stream.of(changes).map(change -> new QueueChange(QUEUE, change)).toList();
         return new UpdateConsumerProgress(millis, List.of("group"), ofQueue);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 class ConsumerMetadataTableTest {
 
     private final MapStore store = new MapStore();
-    private ConsumerMetadataTable records = new ConsumerMetadataTable(store);
-    private long index;
+    private ConsumerMetadataTable metadataTable = new ConsumerMetadataTable(store);
+    private long logIndex;
 
     /** Digests descend, so that the order of the stored keys differs from the order of eviction. */
     private static UUID digest(int number) {
@@ -24,11 +24,11 @@ class ConsumerMetadataTableTest {
     }
 
     private void apply(List<Change> changes) {
-        LogEntry entry = LogEntry.of(++index, 1, EntryType.COMMAND, new UpdateConsumerMetadata(1, changes).encode());
-        records.sequence(entry, entry.payload(), 1);
+        LogEntry entry = LogEntry.of(++logIndex, 1, EntryType.COMMAND, new UpdateConsumerMetadata(1, changes).encode());
+        metadataTable.applyInMemory(entry, entry.payload(), 1);
         try (StateStore.Batch batch = store.newBatch()) {
-            records.index(batch);
-            store.write(batch, index);
+            metadataTable.writeChanges(batch);
+            store.write(batch, logIndex);
         }
     }
 
@@ -37,11 +37,11 @@ class ConsumerMetadataTableTest {
         apply(List.of(new Change("Grüße", digest(1), 5), new Change("", digest(3), 6), new Change("", digest(2), 7)));
         apply(List.of(new Change("", digest(3), 8), new Change("", digest(2), 0)));
 
-        records = new ConsumerMetadataTable(store);
+        metadataTable = new ConsumerMetadataTable(store);
 
-        assertThat(records.get(digest(1))).isEqualTo(5);
-        assertThat(records.get(digest(3))).isEqualTo(8);
-        assertThat(records.get(digest(2))).isZero();
+        assertThat(metadataTable.get(digest(1))).isEqualTo(5);
+        assertThat(metadataTable.get(digest(3))).isEqualTo(8);
+        assertThat(metadataTable.get(digest(2))).isZero();
     }
 
     @Test
@@ -50,10 +50,10 @@ class ConsumerMetadataTableTest {
         apply(List.of(new Change("bob", digest(1), 7), new Change("bob", digest(2), 7)));
         apply(List.of(new Change("", digest(2), 0)));
 
-        records = new ConsumerMetadataTable(store);
+        metadataTable = new ConsumerMetadataTable(store);
 
-        assertThat(records.get(digest(1))).isEqualTo(7);
-        assertThat(records.get(digest(2))).isZero();
+        assertThat(metadataTable.get(digest(1))).isEqualTo(7);
+        assertThat(metadataTable.get(digest(2))).isZero();
     }
 
     @Test
@@ -64,14 +64,14 @@ class ConsumerMetadataTableTest {
                     .mapToObj(number -> new Change("large", digest(number), 1))
                     .toList());
         }
-        records = new ConsumerMetadataTable(store);
-        assertThat(records.get(digest(0))).isZero();
-        assertThat(records.get(digest(1))).isOne();
+        metadataTable = new ConsumerMetadataTable(store);
+        assertThat(metadataTable.get(digest(0))).isZero();
+        assertThat(metadataTable.get(digest(1))).isOne();
 
         apply(List.of(new Change("small", digest(-2), 1)));
 
-        assertThat(records.get(digest(1))).isZero();
-        assertThat(records.get(digest(2))).isOne();
-        assertThat(records.get(digest(-1))).isOne();
+        assertThat(metadataTable.get(digest(1))).isZero();
+        assertThat(metadataTable.get(digest(2))).isOne();
+        assertThat(metadataTable.get(digest(-1))).isOne();
     }
 }

@@ -24,7 +24,7 @@ final class DeleteConsumerGroupTest {
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final LeaderFixture leader = new LeaderFixture(store);
 
-    private void read(LeaderFixture by, String group) {
+    private void consumeAsGroup(LeaderFixture by, String group) {
         GroupQueueKey queue = new GroupQueueKey(group, 1, 0);
         by.commit(new UpdateConsumerProgress(
                 2,
@@ -34,7 +34,7 @@ final class DeleteConsumerGroupTest {
                         new QueueChange(queue, new ProgressChange.Acked(9000, 5)))));
     }
 
-    private int rows(Family family) {
+    private int rowCount(Family family) {
         List<byte[]> keys = new ArrayList<>();
         store.scan(family, new byte[0], new byte[] {-1, -1, -1, -1, -1}, (key, value) -> keys.add(key));
         return keys.size();
@@ -43,20 +43,21 @@ final class DeleteConsumerGroupTest {
     @Test
     void deletedGroupLeavesNothingAndItsIdIsNotUsedAgain() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
-        read(leader, "readers");
-        assertThat(rows(Family.PROGRESS)).isEqualTo(2);
+        consumeAsGroup(leader, "readers");
+        assertThat(rowCount(Family.PROGRESS)).isEqualTo(2);
 
         leader.commit(new DeleteConsumerGroup(3, "readers", 77, 0));
         leader.commit(new DeleteConsumerGroup(3, "nobody", 99, 0));
 
-        assertThat(leader.progress.groups()).isEmpty();
-        assertThat(rows(Family.PROGRESS) + rows(Family.GROUPS)).isZero();
+        assertThat(leader.groupTable.groups()).isEmpty();
+        assertThat(rowCount(Family.PROGRESS) + rowCount(Family.GROUPS)).isZero();
         store.flush();
         LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
-        read(restarted, "readers");
-        assertThat(restarted.progress.group("readers").orElseThrow().groupId()).isEqualTo(2);
-        assertThat(restarted.progress.handlesFrom("readers")).isEqualTo(77);
-        assertThat(new LeaderFixture(restarted.store).progress.handlesFrom("readers"))
+        consumeAsGroup(restarted, "readers");
+        assertThat(restarted.groupTable.group("readers").orElseThrow().groupId())
+                .isEqualTo(2);
+        assertThat(restarted.groupTable.minValidHandleNonce("readers")).isEqualTo(77);
+        assertThat(new LeaderFixture(restarted.store).groupTable.minValidHandleNonce("readers"))
                 .isEqualTo(77);
     }
 
@@ -64,8 +65,8 @@ final class DeleteConsumerGroupTest {
     void deletingTopicProgressAffectsNoOtherTopicOrGroup() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
-        read(leader, "readers");
-        read(leader, "others");
+        consumeAsGroup(leader, "readers");
+        consumeAsGroup(leader, "others");
         GroupQueueKey forgotten = new GroupQueueKey("readers", 1, 0);
         GroupQueueKey kept = new GroupQueueKey("readers", 2, 0);
         leader.commit(new UpdateConsumerProgress(
@@ -75,24 +76,24 @@ final class DeleteConsumerGroupTest {
         leader.commit(new DeleteTopicProgress(4, "readers", 1));
         leader.commit(new DeleteTopicProgress(4, "nobody", 1));
 
-        for (ConsumerGroupTable progress : List.of(leader.progress, new LeaderFixture(store).progress)) {
+        for (ConsumerGroupTable progress : List.of(leader.groupTable, new LeaderFixture(store).groupTable)) {
             assertThat(progress.groups()).containsExactly("others", "readers");
-            assertThat(progress.copyOf(forgotten)).isEmpty();
+            assertThat(progress.copyProgress(forgotten)).isEmpty();
             assertThat(progress.retainedFilters("readers", 1)).isEmpty();
-            assertThat(progress.copyOf(kept).orElseThrow().base()).isEqualTo(7);
+            assertThat(progress.copyProgress(kept).orElseThrow().baseOffset()).isEqualTo(7);
             assertThat(progress.firstUnreadOffsets(1))
                     .extracting(FirstUnreadOffset::group)
                     .containsExactly("others");
         }
-        read(leader, "readers");
-        assertThat(new LeaderFixture(store).progress.copyOf(forgotten)).isPresent();
+        consumeAsGroup(leader, "readers");
+        assertThat(new LeaderFixture(store).groupTable.copyProgress(forgotten)).isPresent();
     }
 
     @Test
     void filtersSurviveRestartsAndAreDeletedWithTheirGroupOrTopic() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
-        read(leader, "readers");
+        consumeAsGroup(leader, "readers");
         RetainedFilter paid = new RetainedFilter(false, "paid", 5);
         RetainedFilter dear = new RetainedFilter(true, "price > 100", 6);
         leader.commit(new StoreConsumerFilters(7, "readers", 1, List.of(paid, dear)));
@@ -103,39 +104,39 @@ final class DeleteConsumerGroupTest {
 
         LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
 
-        assertThat(restarted.progress.groups()).containsExactly("readers");
-        assertThat(restarted.progress.retainedFilters("readers", 1))
+        assertThat(restarted.groupTable.groups()).containsExactly("readers");
+        assertThat(restarted.groupTable.retainedFilters("readers", 1))
                 .containsExactly(new RetainedFilter(false, "paid", 9), dear);
         restarted.commit(new StoreConsumerFilters(10, "readers", 1, List.of(new RetainedFilter(false, "paid", 0))));
-        assertThat(restarted.progress.retainedFilters("readers", 1)).containsExactly(dear);
+        assertThat(restarted.groupTable.retainedFilters("readers", 1)).containsExactly(dear);
         restarted.commit(new DeleteTopic(11, "u"));
-        assertThat(restarted.progress.retainedFilters("readers", 2)).isEmpty();
+        assertThat(restarted.groupTable.retainedFilters("readers", 2)).isEmpty();
         restarted.commit(new DeleteConsumerGroup(12, "readers", 77, 0));
-        assertThat(restarted.progress.retainedFilters("readers", 1)).isEmpty();
-        assertThat(new LeaderFixture(restarted.store).progress.retainedFilters("readers", 1))
+        assertThat(restarted.groupTable.retainedFilters("readers", 1)).isEmpty();
+        assertThat(new LeaderFixture(restarted.store).groupTable.retainedFilters("readers", 1))
                 .isEmpty();
     }
 
     @Test
     void leastRecentlyUsedFiltersAreEvictedAtTheLimit() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
-        read(leader, "readers");
+        consumeAsGroup(leader, "readers");
         for (int i = 1; i <= RetainedFilterMerger.FILTERS_MAX + 3; i++) {
             leader.commit(new StoreConsumerFilters(i, "readers", 1, List.of(new RetainedFilter(false, "tag" + i, i))));
         }
 
-        assertThat(leader.progress.retainedFilters("readers", 1))
+        assertThat(leader.groupTable.retainedFilters("readers", 1))
                 .hasSize(RetainedFilterMerger.FILTERS_MAX)
                 .allMatch(filter -> filter.lastUsedMillis() > 3);
         String longest = "x".repeat(RetainedFilterMerger.CHARACTERS_MAX - 10);
         leader.commit(new StoreConsumerFilters(999, "readers", 1, List.of(new RetainedFilter(false, longest, 999))));
-        assertThat(leader.progress.retainedFilters("readers", 1)).hasSize(2);
+        assertThat(leader.groupTable.retainedFilters("readers", 1)).hasSize(2);
     }
 
     @Test
     void originalStorageFormatIsKeptUntilAGroupIsDeleted() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
-        read(leader, "readers");
+        consumeAsGroup(leader, "readers");
 
         assertThat(store.get(Family.GROUPS, "readers".getBytes(StandardCharsets.UTF_8)))
                 .hasValueSatisfying(value -> assertThat(value).hasSize(13).startsWith(1));

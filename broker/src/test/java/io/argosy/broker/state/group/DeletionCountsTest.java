@@ -47,7 +47,7 @@ class DeletionCountsTest {
     private final LeaderFixture leader = new LeaderFixture(store);
     private final long now = leader.nowMillis.get();
 
-    private void create(String topic, int queues) {
+    private void createTopic(String topic, int queues) {
         leader.commit(new RaiseFeatureLevel(now, Feature.DELETION_COUNTS.level()));
         leader.commit(new CreateTopic(now, topic, queues, RETENTION));
     }
@@ -78,7 +78,7 @@ class DeletionCountsTest {
     }
 
     private static List<QueueView> queues(ReplicatedState state, String group) {
-        return state.progress().group(group).orElseThrow().queues();
+        return state.consumerGroups().group(group).orElseThrow().queues();
     }
 
     /** Checks the leader, a restarted replica, and one that applies the whole log in one call, after a full disk. */
@@ -92,9 +92,10 @@ class DeletionCountsTest {
         follower.machine().apply(leader.raft.entries());
 
         assertThat(List.of(leader.state, ReplicatedState.of(store), follower)).allSatisfy(state -> {
-            assertThat(state.progress().deletedWithoutGroup(TOPIC)).isEqualTo(ofTopic);
+            assertThat(state.consumerGroups().messagesDeletedWithoutConsumerGroup(TOPIC))
+                    .isEqualTo(ofTopic);
             assertThat(queues(state, group))
-                    .extracting(QueueView::deletedUnread)
+                    .extracting(QueueView::deletedUnreadCount)
                     .containsExactly(ofQueues);
         });
     }
@@ -123,7 +124,7 @@ class DeletionCountsTest {
     @ParameterizedTest
     @MethodSource("offsetChanges")
     void deletedUnreadCountSurvivesConsumerOffsetChanges(ProgressChange move) {
-        create("orders", 1);
+        createTopic("orders", 1);
         publish(0, 10);
         updateProgress("billing", 0, new Opened(0), new Acked(0, 3), new Acked(5, 1));
         trim();
@@ -137,7 +138,7 @@ class DeletionCountsTest {
 
     @Test
     void expiredInFlightMessagesCountAsUnreadUnlessAcknowledgedLater() {
-        create("orders", 1);
+        createTopic("orders", 1);
         publish(0, 5);
         updateProgress(
                 "billing", 0, new Opened(0), new Leased(0, 2, new Lease(1, Long.MAX_VALUE, 1, "client", 0, false)));
@@ -151,7 +152,7 @@ class DeletionCountsTest {
 
     @Test
     void queueWithoutProgressCountsAsUnreadSinceTheGroupSubscribed() {
-        create("orders", 2);
+        createTopic("orders", 2);
         publishAndTrim(1, 4);
         updateProgress("billing", 0, new PullCommitted(0));
         publish(1, 3);
@@ -166,7 +167,7 @@ class DeletionCountsTest {
 
     @Test
     void deletionsAreCountedOnTheTopicWhileItsLastGroupIsDeleted() {
-        create("orders", 1);
+        createTopic("orders", 1);
         updateProgress("billing", 0, new Opened(0));
         publishAndTrim(0, 1);
         leader.commit(new DeleteConsumerGroup(now, "billing", 1, now + 1));
@@ -181,24 +182,24 @@ class DeletionCountsTest {
     }
 
     @Test
-    void deadLettersThatAMonitorHasReadAreSavedAndTheirDeletionIsCounted() {
-        create("%DLQ%billing", 1);
+    void deadLettersReadByAMonitoringGroupSurviveTrimsAndTheirDeletionIsCounted() {
+        createTopic("%DLQ%billing", 1);
         publish(0, 5);
         updateProgress("alerts", 0, new Opened(0), new Acked(0, 5));
 
         TrimFixture.saveAndTrimAll(leader);
         assertThat(leader.messages(TOPIC, 0)).hasSize(5);
-        assertThat(leader.progress.deletedWithoutGroup(TOPIC)).isZero();
+        assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(TOPIC)).isZero();
 
-        var saved = leader.state.saved();
+        var saved = leader.state.savedMessages();
         leader.commit(new ReleaseSavedMessages(
-                now, List.of(saved.releaseBelow(saved.queues().get(0), 5).orElseThrow())));
-        assertThat(leader.progress.deletedWithoutGroup(TOPIC)).isEqualTo(5);
+                now, List.of(saved.planReleaseBelow(saved.queues().get(0), 5).orElseThrow())));
+        assertThat(leader.groupTable.messagesDeletedWithoutConsumerGroup(TOPIC)).isEqualTo(5);
     }
 
     @Test
     void redriveGroupInheritsTheDeletionCountOfTheDeadLetterQueue() {
-        create("%DLQ%billing", 1);
+        createTopic("%DLQ%billing", 1);
         publishAndTrim(0, 5);
         publish(0, 3);
         updateProgress("%REDRIVE%billing", 0, new Opened(5), new Acked(6, 1));
@@ -208,7 +209,7 @@ class DeletionCountsTest {
     }
 
     @Test
-    void countsArePersistedOnlyFromLevel17AndStartEqualOnAllReplicas() {
+    void countsArePersistedOnlyFromFeatureLevel17AndStartEqualOnAllReplicas() {
         leader.commit(new CreateTopic(now, "orders", 1, RETENTION));
         publishAndTrim(0, 1);
         updateProgress("billing", 0, new Opened(1));
@@ -216,7 +217,7 @@ class DeletionCountsTest {
         updateProgress("billing", 0, new Advanced(3));
         publishAndTrim(0, 4);
         assertThat(queues(leader.state, "billing"))
-                .extracting(QueueView::deletedUnread)
+                .extracting(QueueView::deletedUnreadCount)
                 .containsExactly(6L);
         assertThat(storedCounts()).isEmpty();
 
@@ -227,7 +228,7 @@ class DeletionCountsTest {
 
     @Test
     void trimVisitsOnlyAFewOf50000Queues() {
-        create("orders", 50_000);
+        createTopic("orders", 50_000);
         updateProgress("billing", 0, new Opened(0));
         for (int queueId = 0; queueId < 50_000; queueId += 100) {
             publish(queueId, 1);
@@ -238,6 +239,6 @@ class DeletionCountsTest {
 
         assertThat(store.visitedRows() - visited).isLessThan(50);
         assertThat(storedCounts()).isEmpty();
-        assertThat(queues(leader.state, "billing")).hasSize(500).allMatch(queue -> queue.deletedUnread() == 1);
+        assertThat(queues(leader.state, "billing")).hasSize(500).allMatch(queue -> queue.deletedUnreadCount() == 1);
     }
 }

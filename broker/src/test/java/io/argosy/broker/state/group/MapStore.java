@@ -24,7 +24,7 @@ public final class MapStore implements StateStore {
         }
     }
 
-    NavigableMap<byte[], byte[]> map(Family family) {
+    NavigableMap<byte[], byte[]> rowsOf(Family family) {
         return java.util.Objects.requireNonNull(families.get(family));
     }
 
@@ -41,17 +41,17 @@ public final class MapStore implements StateStore {
 
     @Override
     public Optional<byte[]> get(Family family, byte[] key) {
-        return Optional.ofNullable(map(family).get(key));
+        return Optional.ofNullable(rowsOf(family).get(key));
     }
 
     @Override
     public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        visit(map(family).subMap(from, true, to, false), visitor);
+        visit(rowsOf(family).subMap(from, true, to, false), visitor);
     }
 
     @Override
     public void scanBackwards(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-        visit(map(family).subMap(from, true, to, false).descendingMap(), visitor);
+        visit(rowsOf(family).subMap(from, true, to, false).descendingMap(), visitor);
     }
 
     private static void visit(Map<byte[], byte[]> range, BiPredicate<byte[], byte[]> visitor) {
@@ -105,17 +105,17 @@ public final class MapStore implements StateStore {
 
         @Override
         public void put(Family family, byte[] key, byte[] value) {
-            changes.add(() -> map(family).put(key, value));
+            changes.add(() -> rowsOf(family).put(key, value));
         }
 
         @Override
         public void delete(Family family, byte[] key) {
-            changes.add(() -> map(family).remove(key));
+            changes.add(() -> rowsOf(family).remove(key));
         }
 
         @Override
         public void deleteRange(Family family, byte[] from, byte[] to) {
-            changes.add(() -> map(family).subMap(from, true, to, false).clear());
+            changes.add(() -> rowsOf(family).subMap(from, true, to, false).clear());
         }
 
         @Override

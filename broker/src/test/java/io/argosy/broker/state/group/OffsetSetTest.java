@@ -21,9 +21,9 @@ class OffsetSetTest {
         set.add(1L << 40, (1L << 40) + 1);
 
         assertThat(set.size()).isEqualTo(3_000_000);
-        assertThat(set.bytes()).isLessThan(60_000);
+        assertThat(set.memoryBytes()).isLessThan(60_000);
         set.removeBelow(1L << 41);
-        assertThat(set.bytes()).isZero();
+        assertThat(set.memoryBytes()).isZero();
     }
 
     @ParameterizedTest
@@ -32,7 +32,7 @@ class OffsetSetTest {
         Random random = new Random(seed);
         OffsetSet set = new OffsetSet();
         BitSet expected = new BitSet();
-        int range = 5 * OffsetSet.CHUNK_OFFSETS;
+        int range = 5 * OffsetSet.OFFSETS_PER_CHUNK;
         for (int step = 0; step < 1000; step++) {
             int first = random.nextInt(range);
             int end = first + random.nextInt(random.nextInt(8) == 0 ? range : 100);

@@ -25,7 +25,7 @@ class QueueProgressTest {
             progress.ack(offset, offset + 1);
         }
 
-        assertThat(progress.base()).isEqualTo(10_000);
+        assertThat(progress.baseOffset()).isEqualTo(10_000);
         assertThat(progress.nextOffset()).isEqualTo(10_000);
         assertThat(progress.leases()).isEmpty();
         assertThat(progress.acked().chunkNumbers()).hasSizeLessThanOrEqualTo(1);
@@ -39,7 +39,7 @@ class QueueProgressTest {
 
         progress.ack(1, 100);
 
-        assertThat(progress.base()).isZero();
+        assertThat(progress.baseOffset()).isZero();
         assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(99);
         assertThat(progress.nextOffset()).isEqualTo(100);
     }
@@ -51,7 +51,7 @@ class QueueProgressTest {
         progress.open(40);
         progress.open(90);
 
-        assertThat(progress.base()).isEqualTo(40);
+        assertThat(progress.baseOffset()).isEqualTo(40);
     }
 
     @Test
@@ -78,8 +78,8 @@ class QueueProgressTest {
             int count = 1 + random.nextInt(range / 10);
             switch (random.nextInt(12)) {
                 case 0 -> {
-                    progress.advance(first);
-                    naive.advance(first);
+                    progress.advanceBaseOffset(first);
+                    naive.advanceBaseOffset(first);
                 }
                 case 1, 2, 3, 4 -> {
                     progress.lease(first, first + count, LEASE);
@@ -94,7 +94,7 @@ class QueueProgressTest {
                     naive.ack(first, first + count);
                 }
             }
-            assertThat(progress.base()).isEqualTo(naive.baseOffset);
+            assertThat(progress.baseOffset()).isEqualTo(naive.baseOffset);
             assertThat(progress.nextOffset()).isEqualTo(naive.nextDeliverableOffset());
             long probe = Math.max(0, naive.baseOffset - 50) + random.nextInt(2 * range);
             assertThat(progress.isAcked(probe)).isEqualTo(naive.isAcked(probe));
@@ -111,7 +111,7 @@ class QueueProgressTest {
         private final Map<Long, Lease> leases = new HashMap<>();
         private long baseOffset;
 
-        void advance(long offset) {
+        void advanceBaseOffset(long offset) {
             if (offset > baseOffset) {
                 baseOffset = offset;
                 leases.keySet().removeIf(leased -> leased < offset);

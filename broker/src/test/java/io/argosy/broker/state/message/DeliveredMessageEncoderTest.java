@@ -46,7 +46,7 @@ class DeliveredMessageEncoderTest {
                     1 + random.nextInt(20),
                     random.nextBoolean() ? Optional.of(Duration.ofSeconds(random.nextInt(60))) : Optional.empty());
 
-            ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
+            ByteString delivered = encoder.encodeMessage(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
             assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, metadata));
             assertThat(countOfSystemProperties(delivered)).isEqualTo(1);
@@ -57,9 +57,9 @@ class DeliveredMessageEncoderTest {
     void responseHoldsTheMessageForReceiveAndForPull() throws InvalidProtocolBufferException {
         Message stored = MessageScanFuzzTest.randomMessage(new Random(9));
         DeliveryMetadata metadata = DeliveryMetadata.forPull("", 3, 77, 1_700_000_000_123L);
-        ByteString message = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
+        ByteString message = encoder.encodeMessage(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
-        ByteString response = encoder.response(stored.toByteString().asReadOnlyByteBuffer(), metadata);
+        ByteString response = encoder.encodeResponse(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
         assertThat(ReceiveMessageResponse.parseFrom(response).getMessage()).isEqualTo(Message.parseFrom(message));
         assertThat(PullMessageResponse.parseFrom(response).getMessage()).isEqualTo(Message.parseFrom(message));
@@ -71,7 +71,7 @@ class DeliveredMessageEncoderTest {
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("x")).build();
         DeliveryMetadata metadata = DeliveryMetadata.forPull("", 0, 0, 5);
 
-        ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
+        ByteString delivered = encoder.encodeMessage(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
         assertThat(Message.parseFrom(delivered)).isEqualTo(expected(stored, metadata));
     }

@@ -102,10 +102,10 @@ class MessageScanFuzzTest {
             assertThat(scan.queueId()).isEqualTo(system.getQueueId());
         }
         List<String> keys = new ArrayList<>();
-        scan.keys((in, position, length) ->
+        scan.visitKeys((in, position, length) ->
                 keys.add(ByteString.copyFrom(in.slice(position, length)).toStringUtf8()));
         assertThat(keys).isEqualTo(system.getKeysList());
-        if (scan.systemPosition() != ProtoMessageValidator.ABSENT) {
+        if (scan.systemPropertiesPosition() != ProtoMessageValidator.ABSENT) {
             long id = SystemPropertyReader.messageIdOf(scan.bytes(), scan.messagePosition(), scan.messageLength());
             int idLength = id == ProtoMessageValidator.ABSENT ? 0 : (int) id;
             assertThat(idLength).isEqualTo(scan.messageIdLength());
@@ -118,10 +118,10 @@ class MessageScanFuzzTest {
     static Message randomMessage(Random random) {
         SystemProperties.Builder system = SystemProperties.newBuilder();
         if (random.nextBoolean()) {
-            system.setTag(text(random));
+            system.setTag(randomText(random));
         }
         for (int i = random.nextInt(3); i > 0; i--) {
-            system.addKeys(text(random));
+            system.addKeys(randomText(random));
         }
         system.setMessageId("01" + Long.toHexString(random.nextLong()));
         if (random.nextBoolean()) {
@@ -131,47 +131,48 @@ class MessageScanFuzzTest {
             system.setBodyEncoding(Encoding.IDENTITY);
         }
         if (random.nextBoolean()) {
-            system.setBornTimestamp(time(random)).setBornHost(text(random));
+            system.setBornTimestamp(randomTimestamp(random)).setBornHost(randomText(random));
         }
         if (random.nextInt(4) == 0) {
-            system.setDeliveryTimestamp(time(random));
+            system.setDeliveryTimestamp(randomTimestamp(random));
         }
         if (random.nextInt(4) == 0) {
-            system.setMessageGroup(text(random));
+            system.setMessageGroup(randomText(random));
         }
         if (random.nextInt(4) == 0) {
             system.setQueueId(random.nextInt(10)).setQueueOffset(random.nextLong());
         }
         if (random.nextInt(8) == 0) {
-            system.setBodyDigest(Digest.newBuilder().setType(DigestType.CRC32).setChecksum(text(random)));
-            system.setStoreTimestamp(time(random)).setReceiptHandle(text(random));
+            system.setBodyDigest(Digest.newBuilder().setType(DigestType.CRC32).setChecksum(randomText(random)));
+            system.setStoreTimestamp(randomTimestamp(random)).setReceiptHandle(randomText(random));
             system.setDeliveryAttempt(random.nextInt());
         }
         if (random.nextInt(8) == 0) {
             system.setDeadLetterQueue(
-                    DeadLetterQueue.newBuilder().setTopic(text(random)).setMessageId(text(random)));
+                    DeadLetterQueue.newBuilder().setTopic(randomText(random)).setMessageId(randomText(random)));
         }
         Message.Builder message = Message.newBuilder().setSystemProperties(system);
         if (random.nextInt(8) > 0) {
-            message.setTopic(
-                    Resource.newBuilder().setName(text(random)).setResourceNamespace(random.nextBoolean() ? "" : "ns"));
+            message.setTopic(Resource.newBuilder()
+                    .setName(randomText(random))
+                    .setResourceNamespace(random.nextBoolean() ? "" : "ns"));
         }
         for (int i = random.nextInt(3); i > 0; i--) {
-            message.putUserProperties(text(random) + i, text(random));
+            message.putUserProperties(randomText(random) + i, randomText(random));
         }
         byte[] body = new byte[random.nextInt(5) == 0 ? 0 : random.nextInt(300)];
         random.nextBytes(body);
         return message.setBody(ByteString.copyFrom(body)).build();
     }
 
-    private static Timestamp time(Random random) {
+    private static Timestamp randomTimestamp(Random random) {
         return Timestamp.newBuilder()
                 .setSeconds(random.nextInt())
                 .setNanos(random.nextInt(1_000_000_000))
                 .build();
     }
 
-    private static String text(Random random) {
+    private static String randomText(Random random) {
         return TEXTS[random.nextInt(TEXTS.length)];
     }
 

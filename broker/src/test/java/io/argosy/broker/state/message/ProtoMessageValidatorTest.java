@@ -89,10 +89,10 @@ class ProtoMessageValidatorTest {
 
     @Test
     void hashesStayCompatibleWithStoredLogs() {
-        assertThat(BytesHash.hash("", BytesHash.SEED_HIGH)).isEqualTo(HASH_OF_NOTHING);
+        assertThat(BytesHash.hash("", BytesHash.SEED_HIGH)).isEqualTo(HASH_OF_EMPTY_INPUT);
         assertThat(BytesHash.hash("0123456789abcdef!", BytesHash.SEED_LOW)).isEqualTo(HASH_OF_TEXT);
     }
 
-    private static final long HASH_OF_NOTHING = -7806499893473881467L;
+    private static final long HASH_OF_EMPTY_INPUT = -7806499893473881467L;
     private static final long HASH_OF_TEXT = 6040291659719875134L;
 }

@@ -47,10 +47,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PendingMessageTableTest {
 
     private static final long NOW = 1_700_000_000_000L;
-    private static final long HALF_DUE_MILLIS = 0;
-    private static final int IN_LOG = Feature.PENDING_IN_LOG.level();
+    private static final long HALF_MESSAGE_DUE_MILLIS = 0;
+    private static final int PENDING_IN_LOG_FEATURE_LEVEL = Feature.PENDING_IN_LOG.level();
 
-    private final LeaderFixture leader = leader(IN_LOG);
+    private final LeaderFixture leader = leader(PENDING_IN_LOG_FEATURE_LEVEL);
 
     private static LeaderFixture leader(int level) {
         LeaderFixture made = new LeaderFixture(new InMemoryStateStore());
@@ -79,7 +79,10 @@ class PendingMessageTableTest {
     }
 
     private static PendingMessage loadPending(LeaderFixture at, long ticket) {
-        return at.pendingTable.find(ticket).flatMap(at.pendingReader::withBytes).orElseThrow();
+        return at.pendingTable
+                .find(ticket)
+                .flatMap(at.pendingReader::loadPayload)
+                .orElseThrow();
     }
 
     private static void releasePending(LeaderFixture at, long nowMillis, PendingMessage message) {
@@ -89,7 +92,7 @@ class PendingMessageTableTest {
         releases.flush();
     }
 
-    private static CopyPendingToStore copyCommand(long nowMillis, PendingMessage message) {
+    private static CopyPendingToStore copyToStoreCommand(long nowMillis, PendingMessage message) {
         return new CopyPendingToStore(
                 nowMillis,
                 List.of(new CopyPendingToStore.Message(message.ticket(), message.tagHash(), message.bytes())),
@@ -117,7 +120,7 @@ class PendingMessageTableTest {
 
     @Test
     void rowOfAnEntryHasTheDocumentedBytes() {
-        long halves = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS, HALF_DUE_MILLIS);
+        long halves = storePending("a", HALF_MESSAGE_DUE_MILLIS, HALF_MESSAGE_DUE_MILLIS, HALF_MESSAGE_DUE_MILLIS);
         storePending("b", 0x1005, 0x1002);
         releasePending(leader, NOW, loadPending(leader, halves + 1));
 
@@ -151,32 +154,33 @@ class PendingMessageTableTest {
     void messagesWithDistantDueTimesUseSeparateRows() {
         long near = storePending("a", NOW + 1, NOW + PendingEntryRow.DUE_SPAN_MILLIS);
         long far = storePending("b", NOW + 1, NOW + 1 + PendingEntryRow.DUE_SPAN_MILLIS);
-        long mixed = storePending("c", NOW + 1, HALF_DUE_MILLIS);
+        long mixed = storePending("c", NOW + 1, HALF_MESSAGE_DUE_MILLIS);
 
         assertThat(List.of(near, far, mixed))
-                .map(ticket -> leader.pendingTable.find(ticket).orElseThrow().isInLog())
+                .map(ticket -> leader.pendingTable.find(ticket).orElseThrow().isPayloadInLog())
                 .containsExactly(true, false, false);
     }
 
     @Test
     void pendingMessageCannotBeEnqueuedWithoutItsPayload() {
-        PendingMessage inLog =
-                leader.pendingTable.find(storePending("a", HALF_DUE_MILLIS)).orElseThrow();
+        PendingMessage inLog = leader.pendingTable
+                .find(storePending("a", HALF_MESSAGE_DUE_MILLIS))
+                .orElseThrow();
 
         assertThatThrownBy(() -> releasePending(leader, NOW, inLog)).hasMessageContaining("were not fetched");
     }
 
     @Test
-    void trimStopsBeforePendingMessagesUntilTheyAreCopied() {
-        long ticket = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS);
+    void trimStopsBeforePendingMessagesUntilTheyAreCopiedToTheStateStore() {
+        long ticket = storePending("a", HALF_MESSAGE_DUE_MILLIS, HALF_MESSAGE_DUE_MILLIS);
         long index = PendingMessage.logIndexOf(ticket);
         PendingMessage second = loadPending(leader, ticket + 1);
-        leader.commit(copyCommand(NOW, loadPending(leader, ticket)));
+        leader.commit(copyToStoreCommand(NOW, loadPending(leader, ticket)));
 
         leader.commit(new TrimLog(NOW, index + 1));
         assertThat(leader.queues.trimIndex()).isEqualTo(index - 1);
 
-        leader.commit(copyCommand(NOW, second));
+        leader.commit(copyToStoreCommand(NOW, second));
         leader.commit(new TrimLog(NOW, index + 1));
         assertThat(leader.queues.trimIndex()).isEqualTo(index + 1);
         assertThat(leader.pendingTable.find(ticket + 1)).contains(second);
@@ -185,9 +189,9 @@ class PendingMessageTableTest {
     @Test
     void trimSkipsRowsOfEntriesWithNoPendingMessages() {
         for (int i = 0; i < 50; i++) {
-            releasePending(leader, NOW, loadPending(leader, storePending("a", HALF_DUE_MILLIS)));
+            releasePending(leader, NOW, loadPending(leader, storePending("a", HALF_MESSAGE_DUE_MILLIS)));
         }
-        long index = PendingMessage.logIndexOf(storePending("b", HALF_DUE_MILLIS));
+        long index = PendingMessage.logIndexOf(storePending("b", HALF_MESSAGE_DUE_MILLIS));
         long before = ((InMemoryStateStore) leader.store).visitedRows();
 
         assertThat(leader.pendingTable.maxTrimIndex(0, index)).isEqualTo(index - 1);
@@ -196,21 +200,21 @@ class PendingMessageTableTest {
 
     @Test
     void payloadIsReadFromTheStateStoreWhileItsEntryIsTrimmed() {
-        long ticket = storePending("a", HALF_DUE_MILLIS);
+        long ticket = storePending("a", HALF_MESSAGE_DUE_MILLIS);
         PendingMessage inLog = leader.pendingTable.find(ticket).orElseThrow();
         PendingMessage whole = loadPending(leader, ticket);
         leader.raft.trim(inLog.logIndex());
-        assertThatThrownBy(() -> leader.pendingReader.withBytes(inLog))
+        assertThatThrownBy(() -> leader.pendingReader.loadPayload(inLog))
                 .isInstanceOf(PendingMessageReader.UnreadableException.class);
 
-        leader.commit(copyCommand(NOW, whole));
+        leader.commit(copyToStoreCommand(NOW, whole));
 
-        assertThat(leader.pendingReader.withBytes(inLog)).contains(whole);
+        assertThat(leader.pendingReader.loadPayload(inLog)).contains(whole);
     }
 
     @Test
-    void lateCopyDoesNotReviveFinishedMessages() {
-        long half = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS);
+    void lateCopyToTheStateStoreDoesNotReviveFinishedMessages() {
+        long half = storePending("a", HALF_MESSAGE_DUE_MILLIS, HALF_MESSAGE_DUE_MILLIS);
         long delayed = storePending("b", NOW + 1);
         List<PendingMessage> read =
                 List.of(loadPending(leader, half), loadPending(leader, half + 1), loadPending(leader, delayed));
@@ -218,7 +222,7 @@ class PendingMessageTableTest {
         leader.commit(read.get(1).cancelCommand(NOW));
         releasePending(leader, NOW, read.get(2));
 
-        read.forEach(message -> leader.commit(copyCommand(NOW, message)));
+        read.forEach(message -> leader.commit(copyToStoreCommand(NOW, message)));
         read.forEach(message -> releasePending(leader, NOW, message));
 
         assertThat(deliveredBodies(leader)).containsExactly("a0", "b0");
@@ -226,9 +230,9 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void outcomesOfAnEntryExpireWithItsLastOutcome() {
-        long ticket = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS);
-        long dayLater = NOW + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS;
+    void transactionOutcomesOfOneLogEntryExpireTogetherWithTheNewest() {
+        long ticket = storePending("a", HALF_MESSAGE_DUE_MILLIS, HALF_MESSAGE_DUE_MILLIS);
+        long dayLater = NOW + PendingMessage.CANCELLED_OUTCOME_RETENTION_MILLIS;
         releasePending(leader, NOW, loadPending(leader, ticket));
         leader.commit(new CancelPendingMessage(NOW, ticket + 1, 1));
 
@@ -243,7 +247,8 @@ class PendingMessageTableTest {
 
     @Test
     void fullyCommittedBatchIsEnqueuedInASoftDeletedTopic() {
-        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, 1));
+        CompactBatch batch =
+                CompactBatch.of(CompactBatches.command(CompactBatches.pendingBatch(9, 0, 1, 0, 0, 0), NOW, 1));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "bills", batch)), 0);
         leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.DELETION.toMillis()));
 
@@ -257,15 +262,15 @@ class PendingMessageTableTest {
     @ValueSource(ints = {1, 2, 3, 4})
     void bothStorageLayoutsBehaveAlikeRegardlessOfBatching(int seed) {
         Random random = new Random(seed);
-        LeaderFixture model = leader(IN_LOG - 1);
+        LeaderFixture model = leader(PENDING_IN_LOG_FEATURE_LEVEL - 1);
         List<PendingMessage> all = new ArrayList<>();
         for (int step = 0; step < 300; step++) {
             long now = NOW + step;
             int roll = random.nextInt(10);
             if (roll < 2 || all.isEmpty()) {
-                long first = random.nextBoolean() ? HALF_DUE_MILLIS : now + random.nextInt(50);
+                long first = random.nextBoolean() ? HALF_MESSAGE_DUE_MILLIS : now + random.nextInt(50);
                 long[] untils = random.longs(1 + random.nextInt(6), 0, random.nextInt(8) == 0 ? 2000 : 20)
-                        .map(later -> first == HALF_DUE_MILLIS ? HALF_DUE_MILLIS : first + later)
+                        .map(later -> first == HALF_MESSAGE_DUE_MILLIS ? HALF_MESSAGE_DUE_MILLIS : first + later)
                         .toArray();
                 leader.commit(storePending(now, "m" + step, untils));
                 long ticket = PendingMessage.ticket(model.commit(storePending(now, "m" + step, untils)), 0);
@@ -280,7 +285,7 @@ class PendingMessageTableTest {
                 assertThat(leader.commit(message.cancelCommand(now), CancelResult.class))
                         .isEqualTo(model.commit(message.cancelCommand(now), CancelResult.class));
             } else {
-                Command command = roll < 9 ? copyCommand(now, message) : new TrimLog(now, message.logIndex());
+                Command command = roll < 9 ? copyToStoreCommand(now, message) : new TrimLog(now, message.logIndex());
                 leader.commit(command);
                 model.commit(new ExpirePendingOutcomes(now, List.of()));
             }
@@ -290,7 +295,7 @@ class PendingMessageTableTest {
             assertThat(scanPendingMessages(leader, from, now + 20))
                     .isEqualTo(scanPendingMessages(model, from, now + 20));
             assertThat(leader.pendingTable.totals()).isEqualTo(model.pendingTable.totals());
-            leader.pendingTable.scanInLog(0, leader.queues.trimIndex() + 1, trimmed -> {
+            leader.pendingTable.scanMessagesInLog(0, leader.queues.trimIndex() + 1, trimmed -> {
                 throw new AssertionError("trimmed while it waits: " + trimmed.ticket());
             });
         }
@@ -315,7 +320,7 @@ class PendingMessageTableTest {
         at.pendingTable.scanHalfMessages(halvesFrom, Long.MAX_VALUE, dues::add);
         at.pendingTable.scan(0, dueBeforeMillis, dues::add);
         return dues.stream()
-                .map(due -> at.pendingTable.find(due.ticket()).flatMap(at.pendingReader::withBytes))
+                .map(due -> at.pendingTable.find(due.ticket()).flatMap(at.pendingReader::loadPayload))
                 .toList();
     }
 }

@@ -19,12 +19,12 @@ class DeduplicationWindowTest {
     /** What the ids should be, the plain way. */
     private static final class Model {
         @SuppressWarnings("ArrayRecordComponent") // a model in one test
-        private record WindowEntry(long timeMillis, int messages, long[] ids) {}
+        private record WindowEntry(long timeMillis, int messageCount, long[] ids) {}
 
         private final int idsMax;
         private final ArrayDeque<WindowEntry> entries = new ArrayDeque<>();
         private final Map<Long, Long> offsets = new HashMap<>();
-        private int messages;
+        private int messageCount;
 
         Model(int idsMax) {
             this.idsMax = idsMax;
@@ -38,15 +38,15 @@ class DeduplicationWindowTest {
 
         void finishEntry(long time, int count, long[] ids) {
             entries.add(new WindowEntry(time, count, ids));
-            messages += count;
-            while (messages > idsMax) {
+            messageCount += count;
+            while (messageCount > idsMax) {
                 evictOldest();
             }
         }
 
         private void evictOldest() {
             WindowEntry first = entries.removeFirst();
-            messages -= first.messages;
+            messageCount -= first.messageCount;
             for (long id : first.ids) {
                 offsets.remove(id);
             }
@@ -82,7 +82,7 @@ class DeduplicationWindowTest {
                     added[addedCount++] = id;
                 }
             }
-            recent.endEntry(now, count, addedCount);
+            recent.finishLogEntry(now, count, addedCount);
             model.finishEntry(now, count, Arrays.copyOf(added, addedCount));
             assertThat(recent.size()).isEqualTo(model.offsets.size());
         }
@@ -98,7 +98,7 @@ class DeduplicationWindowTest {
             for (int i = 0; i < 1_200_000; i++) {
                 long id = BytesHash.mix(i + round * 10_000_000L);
                 recent.add(id, ~id, 1, i);
-                recent.endEntry(now, 1, 1);
+                recent.finishLogEntry(now, 1, 1);
             }
             assertThat(recent.size()).isEqualTo(1_000_000);
             long last = BytesHash.mix(1_199_999 + round * 10_000_000L);

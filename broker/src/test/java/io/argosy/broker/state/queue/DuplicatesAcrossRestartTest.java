@@ -29,7 +29,7 @@ class DuplicatesAcrossRestartTest {
         return leader.send(request(id)).getEntries(0).getOffset();
     }
 
-    private RocksStateStore open() {
+    private RocksStateStore openStore() {
         return RocksStateStore.open(directory.resolve("state"), 16 << 20);
     }
 
@@ -37,7 +37,7 @@ class DuplicatesAcrossRestartTest {
     @Tag("R55")
     void flushedAndReplayedIdsAreStillDeduplicated() {
         List<LogEntry> log;
-        try (RocksStateStore store = open()) {
+        try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store);
             for (int id = 0; id < 60; id++) {
                 assertThat(send(leader, id)).isEqualTo(id / 3);
@@ -48,7 +48,7 @@ class DuplicatesAcrossRestartTest {
             log = leader.raft.entries();
         }
 
-        try (RocksStateStore store = open()) {
+        try (RocksStateStore store = openStore()) {
             assertThat(store.appliedIndex()).isEqualTo(31);
             LeaderFixture leader = new LeaderFixture(store, log);
             for (int id = 0; id < 60; id++) {
@@ -61,7 +61,7 @@ class DuplicatesAcrossRestartTest {
     @Test
     void idsOutsideTheWindowAreNotLoaded() {
         List<LogEntry> log;
-        try (RocksStateStore store = open()) {
+        try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store);
             for (int id = 0; id < 300; id++) {
                 send(leader, id);
@@ -71,7 +71,7 @@ class DuplicatesAcrossRestartTest {
             log = leader.raft.entries();
         }
 
-        try (RocksStateStore store = open()) {
+        try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store, log);
             leader.nowMillis.addAndGet(299 * 500);
             assertThat(send(leader, 299)).isEqualTo(99);
@@ -90,7 +90,7 @@ class DuplicatesAcrossRestartTest {
                 .addMessages(request(6).getMessages(0))
                 .build();
         List<LogEntry> log;
-        try (RocksStateStore store = open()) {
+        try (RocksStateStore store = openStore()) {
             LeaderFixture leader = new LeaderFixture(store);
             assertThat(leader.send(three).getEntriesList())
                     .extracting(SendResultEntry::getOffset)
@@ -99,7 +99,7 @@ class DuplicatesAcrossRestartTest {
             log = leader.raft.entries();
         }
 
-        try (RocksStateStore store = open()) {
+        try (RocksStateStore store = openStore()) {
             assertThat(new LeaderFixture(store, log).send(three).getEntriesList())
                     .extracting(SendResultEntry::getOffset)
                     .containsExactly(0L, 1L, 2L);

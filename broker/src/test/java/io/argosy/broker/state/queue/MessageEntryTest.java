@@ -40,7 +40,8 @@ class MessageEntryTest {
     @Test
     void batchInTheTailCacheIsWrittenWithoutACopy() throws IOException {
         byte[] stored = CompactBatches.batch(0, 0, 1, "a", "b");
-        var range = ConsecutiveMessageRange.decode(0, 0, ConsecutiveMessageRange.encodePart(1, 1, 1, 1, i -> 0, 0));
+        var range = ConsecutiveMessageRange.decode(
+                0, 0, ConsecutiveMessageRange.encodeMultiQueuePart(1, 1, 1, 1, i -> 0, 0));
         byte[] scratch = new byte[8];
         var written = new ByteArrayOutputStream();
 

@@ -42,7 +42,7 @@ class ProducerSequenceStoreTest {
         ProducerSequenceTable all = rows.sequences();
         return Arrays.stream(all.rowsOf(1))
                 .mapToObj(row -> all.producer(row) + "/" + all.queueId(row) + " " + all.sequence(row) + " "
-                        + all.idCounter(row) + " " + all.baseOffset(row) + " " + all.entryRow(row))
+                        + all.messageIdCounter(row) + " " + all.baseOffset(row) + " " + all.entryRowLogIndex(row))
                 .toList();
     }
 
@@ -61,7 +61,7 @@ class ProducerSequenceStoreTest {
                     rows.recordMultiQueueBatch(
                             logIndex, batch(random, logIndex), random.nextInt(), random.nextLong(), nowMillis);
                 }
-                rows.endEntry(logIndex, nowMillis);
+                rows.finishLogEntry(logIndex, nowMillis);
             }
             write(rows, logIndex);
 
@@ -70,14 +70,14 @@ class ProducerSequenceStoreTest {
                     .isEqualTo(trackedBatches(rows))
                     .hasSizeBetween(1, ROWS_MAX);
             assertThat(Arrays.stream(rows.sequences().rowsOf(1))
-                            .mapToLong(rows.sequences()::entryRow)
+                            .mapToLong(rows.sequences()::entryRowLogIndex)
                             .filter(entry -> entry != ProducerSequenceTable.NO_ENTRY_ROW)
                             .distinct())
                     .hasSizeLessThanOrEqualTo(entryRowsMax);
             rows = random.nextInt(10) == 0 ? restarted : rows;
         }
 
-        rows.evictOld(nowMillis + WINDOW_MILLIS);
+        rows.evictOldRows(nowMillis + WINDOW_MILLIS);
         write(rows, 501);
         store.scan(Family.PRODUCERS, new byte[0], HexFormat.of().parseHex("ff".repeat(30)), (key, value) -> {
             throw new AssertionError("a row is left: " + HexFormat.of().formatHex(key));

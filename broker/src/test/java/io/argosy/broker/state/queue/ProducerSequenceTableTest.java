@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ProducerSequenceTableTest {
 
-    private record Key(long producer, int topicId, int queueId) {}
+    private record Key(long producerId, int topicId, int queueId) {}
 
     private record Row(long sequence, long baseOffset, long timeMillis) {}
 
@@ -25,7 +25,7 @@ class ProducerSequenceTableTest {
             for (int step = 0; step < 5000; step++) {
                 now += random.nextInt(random.nextInt(100) == 0 ? 500 : 8);
                 Key key = new Key(1 + random.nextInt(60), random.nextInt(2), random.nextInt(4));
-                sequences.put(key.producer, key.topicId, key.queueId, step, -step, step * 3L, now);
+                sequences.put(key.producerId, key.topicId, key.queueId, step, -step, step * 3L, now);
                 model.remove(key);
                 model.put(key, new Row(step, step * 3L, now));
                 evictFromModel(sequences, model, now);
@@ -56,13 +56,13 @@ class ProducerSequenceTableTest {
     }
 
     private static void assertMatchesModel(ProducerSequenceTable sequences, Map<Key, Row> model, Key key) {
-        int row = sequences.find(key.producer, key.topicId, key.queueId);
+        int row = sequences.find(key.producerId, key.topicId, key.queueId);
         Row expected = model.get(key);
         if (expected == null) {
             assertThat(row).isEqualTo(-1);
         } else {
             assertThat(sequences.sequence(row)).isEqualTo(expected.sequence);
-            assertThat(sequences.idCounter(row)).isEqualTo(-expected.sequence);
+            assertThat(sequences.messageIdCounter(row)).isEqualTo(-expected.sequence);
             assertThat(sequences.baseOffset(row)).isEqualTo(expected.baseOffset);
         }
     }

@@ -76,7 +76,7 @@ class QueueIndexTest {
                 .toArray();
         for (int trimmed = 10; trimmed <= 100; trimmed += 10) {
             counted.commit(new TrimLog(20, indexes[trimmed - 1]));
-            assertThat(counted.queues.positionFrom(TOPIC, 0, 0).map(MessagePosition::logIndex))
+            assertThat(counted.queues.firstMessageAtOrAfter(TOPIC, 0, 0).map(MessagePosition::logIndex))
                     .contains(indexes[trimmed]);
             assertThat(counted.queues.minOffset(TOPIC, 0)).isEqualTo(2L * trimmed);
             assertThat(counted.queues.minOffset(TOPIC, 1)).isZero();
@@ -133,16 +133,16 @@ class QueueIndexTest {
     }
 
     @Test
-    void readerGivesTheBytesFromCacheAndFromDisk() {
+    void readerReturnsMessageBytesFromCacheAndFromDisk() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         publish(1, 10, 1);
         publish(0, 20, 2);
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.saved());
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages());
         List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 1, 3);
 
         String cached = texts(reader.read(TOPIC, 0, ranges, 1000).join());
-        leader.raft.cacheEntries(false);
+        leader.raft.setCacheEnabled(false);
         String read = texts(reader.read(TOPIC, 0, ranges, 1000).join());
 
         assertThat(cached).isEqualTo("1:m001 2:m002 3:m000").isEqualTo(read);
@@ -155,12 +155,12 @@ class QueueIndexTest {
     void incrementallyConsumedBatchIsReadFromDiskOnce() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 9);
-        leader.raft.cacheEntries(false);
+        leader.raft.setCacheEnabled(false);
         AtomicInteger reads = new AtomicInteger();
         QueueReader reader = new QueueReader(
                 new MessageLog(() -> countingProxy(LogReader.class, leader.raft.log(), "read", reads)),
                 leader.topics,
-                leader.state.saved());
+                leader.state.savedMessages());
 
         for (int offset = 0; offset < 9; offset += 3) {
             List<StoredMessage> messages = reader.read(TOPIC, 0, leader.queues.locate(TOPIC, 0, offset, 3), 1000)
@@ -180,12 +180,12 @@ class QueueIndexTest {
         for (int i = 0; i < messages; i++) {
             publish(0, 10, 1);
         }
-        leader.raft.cacheEntries(false);
+        leader.raft.setCacheEnabled(false);
         List<WeakReference<byte[]>> buffers = new ArrayList<>();
         QueueReader reader = new QueueReader(
                 new MessageLog(() -> oversizedBufferReader(leader.raft.log(), buffers)),
                 leader.topics,
-                leader.state.saved());
+                leader.state.savedMessages());
 
         List<StoredMessage> response = new ArrayList<>();
         for (int offset = 0; offset < messages; offset++) {
@@ -229,7 +229,7 @@ class QueueIndexTest {
         publish(0, 20, 2);
         List<ConsecutiveMessageRange> ranges = leader.queues.locate(TOPIC, 0, 0, 10);
         leader.raft.trim(2);
-        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.saved());
+        QueueReader reader = new QueueReader(leader.messageLog, leader.topics, leader.state.savedMessages());
 
         assertThatThrownBy(() -> reader.read(TOPIC, 0, ranges, 1000).join())
                 .isInstanceOf(CompletionException.class)
@@ -389,7 +389,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void thousandsOfUnusedQueuesCostNothing() {
+    void thousandsOfUnusedQueuesCreateNoIndexKeys() {
         for (int i = 0; i < 200; i++) {
             leader.commit(new CreateTopic(1, "topic" + i, 5000, Duration.ofHours(1)));
         }

@@ -70,14 +70,14 @@ class QueueIndexWriteBufferTest {
     private final List<LogEntry> log = new ArrayList<>();
 
     /** The position of each message, by topic id and queue id. */
-    private final Map<List<Integer>, List<Position>> expected = new HashMap<>();
+    private final Map<List<Integer>, List<Position>> expectedPositionsByQueue = new HashMap<>();
 
-    private void add(ByteBuffer payload) {
+    private void appendEntry(ByteBuffer payload) {
         log.add(LogEntry.of(log.size() + 1, 1, EntryType.COMMAND, payload));
     }
 
     private List<Position> expected(int topicId, int queueId) {
-        return expected.computeIfAbsent(List.of(topicId, queueId), first -> new ArrayList<>());
+        return expectedPositionsByQueue.computeIfAbsent(List.of(topicId, queueId), first -> new ArrayList<>());
     }
 
     private CompactBatch batch(int topicId, int queueId, int firstOrdinal, int count) {
@@ -85,7 +85,7 @@ class QueueIndexWriteBufferTest {
             expected(topicId, queueId).add(new Position(log.size() + 1, firstOrdinal + i));
         }
         byte[] batch = count == 1
-                ? CompactBatches.tagged(0, queueId, 1, "tag", "property")
+                ? CompactBatches.taggedBatch(0, queueId, 1, "tag", "property")
                 : CompactBatches.batch(
                         0, queueId, 1, Collections.nCopies(count, "m").toArray(String[]::new));
         return CompactBatch.of(CompactBatches.command(batch, 1, topicId));
@@ -93,7 +93,7 @@ class QueueIndexWriteBufferTest {
 
     private void addRandomEntry(Random random, int topicId) {
         if (random.nextInt(4) == 0) {
-            add(batch(topicId, random.nextInt(QUEUES), 0, 2).bytes());
+            appendEntry(batch(topicId, random.nextInt(QUEUES), 0, 2).bytes());
             return;
         }
         List<CompactBatch> batches = new ArrayList<>();
@@ -103,7 +103,7 @@ class QueueIndexWriteBufferTest {
             batches.add(batch(topicId, random.nextInt(1 + random.nextInt(QUEUES)), ordinal, count));
             ordinal += count;
         }
-        add(new PublishMultiQueue(1, batches).encode());
+        appendEntry(new PublishMultiQueue(1, batches).encode());
     }
 
     private void applyNewEntries(Replica replica) {
@@ -140,11 +140,11 @@ class QueueIndexWriteBufferTest {
         Random random = new Random(seed);
         Replica steady = Replica.create(new InMemoryStateStore(), LIMITS);
         Replica restarted = Replica.create(new InMemoryStateStore(), LIMITS);
-        add(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
-        add(new CreateTopic(1, "deleted", QUEUES, Duration.ofDays(1)).encode());
+        appendEntry(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
+        appendEntry(new CreateTopic(1, "deleted", QUEUES, Duration.ofDays(1)).encode());
         for (int step = 0; step < 300; step++) {
             if (step == 150) {
-                add(new DeleteTopic(1, "deleted").encode());
+                appendEntry(new DeleteTopic(1, "deleted").encode());
             }
             addRandomEntry(random, step < 150 ? 1 + random.nextInt(2) : 1);
             applyNewEntries(steady);
@@ -167,13 +167,13 @@ class QueueIndexWriteBufferTest {
     void rowIsRemovedOnlyWhenAllItsRangesAreTrimmed(long seed) {
         Random random = new Random(seed);
         Replica replica = Replica.create(new InMemoryStateStore(), LIMITS);
-        add(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
+        appendEntry(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
         long trimIndex = 0;
         for (int step = 0; step < 400; step++) {
             addRandomEntry(random, 1);
             if (random.nextInt(10) == 0) {
                 trimIndex = Math.max(trimIndex, log.size() - random.nextInt(30));
-                add(new TrimLog(1, trimIndex).encode());
+                appendEntry(new TrimLog(1, trimIndex).encode());
             }
             applyNewEntries(replica);
             assertReadable(replica, random, 1, trimIndex);
@@ -202,11 +202,11 @@ class QueueIndexWriteBufferTest {
                 store.write(batch, store.appliedIndex() + 1);
             }
         };
-        byte[] run = ConsecutiveMessageRange.encodePart(1, 0, 1, 1, TagHashes.NONE, 0);
+        byte[] run = ConsecutiveMessageRange.encodeMultiQueuePart(1, 0, 1, 1, TagHashes.NONE, 0);
         QueueIndexWriteBuffer buffer = new QueueIndexWriteBuffer(store, topicId -> true, limits, writes);
         buffer.append(1, 5, 0, 0, run);
         buffer.append(1, 2, 0, 0, run);
-        buffer.endEntry(1, 1);
+        buffer.finishLogEntry(1, 1);
         buffer.close(1, 5, 2);
         buffer.close(1, 2, 2);
         flush.run();
@@ -216,7 +216,7 @@ class QueueIndexWriteBufferTest {
         List<List<String>> journals = new ArrayList<>();
         for (int logIndex = 3; logIndex < 10; logIndex++) {
             buffer.append(1, 10 + logIndex, 0, 0, run);
-            buffer.endEntry(1, logIndex);
+            buffer.finishLogEntry(1, logIndex);
             flush.run();
             journals.add(Replica.rowsOf(store));
         }
@@ -226,9 +226,9 @@ class QueueIndexWriteBufferTest {
     @Test
     void manyBatchesOfAQueueShareOneRow() {
         Replica replica = Replica.create(new InMemoryStateStore(), QueueIndexWriteBuffer.Limits.DEFAULT);
-        add(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
+        appendEntry(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
         for (int i = 0; i < 50; i++) {
-            add(new PublishMultiQueue(
+            appendEntry(new PublishMultiQueue(
                             1,
                             IntStream.range(0, QUEUES)
                                     .mapToObj(queue -> batch(1, queue, 2 * queue, 2))

@@ -88,7 +88,8 @@ class ConditionalEnqueueApplierTest {
         assertThat(atomicSend("a", 3, 0)).isEqualTo(Outcome.NO_SUCH_QUEUE);
         assertThat(atomicSend("a", 2, 7)).isEqualTo(Outcome.NO_CAUSE);
         assertThat(deadLetterCount() + leader.queues.maxOffset(1, 0)).isZero();
-        assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(0)).isFalse();
+        assertThat(leader.groupTable.copyProgress(QUEUE).orElseThrow().isAcked(0))
+                .isFalse();
 
         assertThat(atomicSend("a", 2, 0)).isEqualTo(Outcome.DONE);
         assertThat(atomicSend("a", 2, 0)).isEqualTo(Outcome.DONE);
@@ -96,7 +97,8 @@ class ConditionalEnqueueApplierTest {
 
         assertThat(deadLetterCount()).isEqualTo(1);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(1);
-        assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(0)).isTrue();
+        assertThat(leader.groupTable.copyProgress(QUEUE).orElseThrow().isAcked(0))
+                .isTrue();
     }
 
     private long deadLetterCount() {
@@ -109,10 +111,10 @@ class ConditionalEnqueueApplierTest {
         assertThat(moveToDlq(2, 1, 5)).isEqualTo(Outcome.NO_CAUSE);
 
         assertThat(deadLetterCount()).isEqualTo(1);
-        QueueProgress progress = leader.progress.copyOf(QUEUE).orElseThrow();
+        QueueProgress progress = leader.groupTable.copyProgress(QUEUE).orElseThrow();
         assertThat(progress.isAcked(1)).isTrue();
         assertThat(progress.isAcked(0)).isFalse();
-        assertThat(new LeaderFixture(store.crash(), leader.raft.entries()).progress.copyOf(QUEUE))
+        assertThat(new LeaderFixture(store.crash(), leader.raft.entries()).groupTable.copyProgress(QUEUE))
                 .contains(progress);
     }
 
@@ -128,7 +130,8 @@ class ConditionalEnqueueApplierTest {
         leader.commit(new DeleteTopic(1, "letters"));
 
         assertThat(moveToDlq(2, 1, 5)).isEqualTo(Outcome.NO_SUCH_QUEUE);
-        assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(1)).isFalse();
+        assertThat(leader.groupTable.copyProgress(QUEUE).orElseThrow().isAcked(1))
+                .isFalse();
     }
 
     @Test

@@ -34,7 +34,7 @@ class RestoreApplierTest {
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private ReplicatedState state = ReplicatedState.of(store);
-    private long index;
+    private long logIndex;
     private long term = 1;
     private int topicId;
 
@@ -45,7 +45,7 @@ class RestoreApplierTest {
     }
 
     private void apply(Command command) {
-        state.machine().apply(List.of(LogEntry.of(++index, term, EntryType.COMMAND, command.encode())));
+        state.machine().apply(List.of(LogEntry.of(++logIndex, term, EntryType.COMMAND, command.encode())));
     }
 
     /** Restores at the current index, and restarts the replica, so that every test also checks the stored state. */
@@ -76,17 +76,17 @@ class RestoreApplierTest {
 
         restore(2 * DAY, 1000);
 
-        var progress = state.progress().copyOf(queue).orElseThrow();
+        var progress = state.consumerGroups().copyProgress(queue).orElseThrow();
         assertThat(progress.lease(0)).contains(new Lease(1, 2 * DAY, inFlight.nonce(), "", 0, false));
         assertThat(progress.lease(1)).contains(awaitsRetry);
-        assertThat(state.progress().handlesFrom("billing")).isEqualTo(term << 32);
+        assertThat(state.consumerGroups().minValidHandleNonce("billing")).isEqualTo(term << 32);
     }
 
     @Test
-    void handlesOfAConsumerGroupThatWasCreatedAfterTheRestorePointAreInvalid() {
+    void receiptHandlesOfAGroupCreatedAfterTheRestorePointAreInvalid() {
         restore(2 * DAY, 1000);
 
-        assertThat(state.progress().handlesFrom("created-later")).isEqualTo(term << 32);
+        assertThat(state.consumerGroups().minValidHandleNonce("created-later")).isEqualTo(term << 32);
     }
 
     @Test
@@ -96,7 +96,7 @@ class RestoreApplierTest {
 
         restore(5 * DAY, 1000);
 
-        assertThat(state.progress().retainedFilters("billing", topicId))
+        assertThat(state.consumerGroups().retainedFilters("billing", topicId))
                 .containsExactly(new RetainedFilter(false, "paid", 5 * DAY));
     }
 
@@ -117,7 +117,7 @@ class RestoreApplierTest {
     @Test
     void trimsBySizeContinueAfterARestore() {
         publish(DAY);
-        long firstMessage = index;
+        long firstMessage = logIndex;
         publish(DAY);
         restore(10 * DAY, 1000);
 
@@ -127,25 +127,26 @@ class RestoreApplierTest {
     }
 
     @Test
-    void ticketsIssuedAfterARestorePointMatchNoMessage() {
-        long beforeFirst = PendingMessage.ticket(index, 5);
-        long lostInFirst = PendingMessage.ticket(index + 2, 0);
+    void pendingMessageTicketsIssuedAfterTheRestorePointMatchNoMessage() {
+        long beforeFirst = PendingMessage.ticket(logIndex, 5);
+        long lostInFirst = PendingMessage.ticket(logIndex + 2, 0);
         restore(2 * DAY, 1000);
         publish(2 * DAY);
-        long between = PendingMessage.ticket(index, 0);
-        long betweenAtClient = state.pending().tickets().toClient(between);
-        long afterSecond = PendingMessage.ticket(index + 2, 7);
-        long lostInSecond = state.pending().tickets().toClient(afterSecond);
+        long between = PendingMessage.ticket(logIndex, 0);
+        long betweenAtClient = state.pending().tickets().toClientTicket(between);
+        long afterSecond = PendingMessage.ticket(logIndex + 2, 7);
+        long lostInSecond = state.pending().tickets().toClientTicket(afterSecond);
 
         restore(3 * DAY, 500);
 
         TicketNumbering tickets = state.pending().tickets();
         assertThat(between).as("the log index is reused").isEqualTo(lostInFirst);
-        assertThat(tickets.fromClient(lostInFirst)).isEmpty();
-        assertThat(tickets.fromClient(lostInSecond)).isEmpty();
-        assertThat(tickets.fromClient(beforeFirst)).hasValue(beforeFirst);
-        assertThat(tickets.fromClient(betweenAtClient)).hasValue(between);
-        assertThat(tickets.toClient(between)).isEqualTo(betweenAtClient);
-        assertThat(tickets.fromClient(tickets.toClient(afterSecond))).hasValue(afterSecond);
+        assertThat(tickets.fromClientTicket(lostInFirst)).isEmpty();
+        assertThat(tickets.fromClientTicket(lostInSecond)).isEmpty();
+        assertThat(tickets.fromClientTicket(beforeFirst)).hasValue(beforeFirst);
+        assertThat(tickets.fromClientTicket(betweenAtClient)).hasValue(between);
+        assertThat(tickets.toClientTicket(between)).isEqualTo(betweenAtClient);
+        assertThat(tickets.fromClientTicket(tickets.toClientTicket(afterSecond)))
+                .hasValue(afterSecond);
     }
 }

@@ -47,16 +47,16 @@ class SettingsSynchronizerTest {
     private static final class BrokerGroup {
         final InMemoryStateStore store = new InMemoryStateStore();
         final ReplicatedState state = ReplicatedState.of(store);
-        final SettingsSynchronizer settings = new SettingsSynchronizer(state.topics(), state.progress());
-        long index;
-        boolean withReserves = true;
+        final SettingsSynchronizer settings = new SettingsSynchronizer(state.topics(), state.consumerGroups());
+        long logIndex;
+        boolean supportsReservedSpace = true;
 
         BrokerGroup() {
             apply(new CreateTopic(NOW, "t", 2, Duration.ofDays(3)));
         }
 
         void apply(Command command) {
-            state.machine().apply(List.of(LogEntry.of(++index, 1, EntryType.COMMAND, command.encode())));
+            state.machine().apply(List.of(LogEntry.of(++logIndex, 1, EntryType.COMMAND, command.encode())));
         }
 
         void setRetention(int hours, long changedMillis) {
@@ -64,7 +64,7 @@ class SettingsSynchronizerTest {
             apply(new ConfigureTopic(NOW, "t", change.withChangeTime(changedMillis)));
         }
 
-        void setReserve(long bytes, long changedMillis) {
+        void setReservedBytes(long bytes, long changedMillis) {
             TopicSettings change = retentionSettings(Optional.empty(), Optional.empty());
             apply(new ConfigureTopic(
                     NOW,
@@ -73,50 +73,51 @@ class SettingsSynchronizerTest {
                             .withChangeTime(changedMillis)));
         }
 
-        void attempts(String group, int attempts, long changedMillis) {
-            ConsumerGroupSettings change = TestSettings.attempts(attempts);
+        void setMaxAttempts(String group, int attempts, long changedMillis) {
+            ConsumerGroupSettings change = TestSettings.groupWithMaxAttempts(attempts);
             apply(new ConfigureConsumerGroup(NOW, group, change.withChangeTime(changedMillis)));
         }
 
         /** Returns how many entries that took. */
         long syncFrom(BrokerGroup source) {
-            long before = index;
+            long before = logIndex;
             String after = "";
             do {
-                SettingsSynchronizer.Page page = source.settings.page(after, withReserves && source.withReserves);
-                page.copies()
+                SettingsSynchronizer.Page page =
+                        source.settings.readPage(after, supportsReservedSpace && source.supportsReservedSpace);
+                page.settingsCommands()
                         .forEach(copy -> settings.toLocalCommand(copy.encode(), NOW)
                                 .filter(settings::isSupported)
                                 .ifPresent(this::apply));
                 after = page.nextCursor();
             } while (!after.isEmpty());
-            return index - before;
+            return logIndex - before;
         }
 
         TopicView topic() {
             return state.topics().topic("t").orElseThrow();
         }
 
-        ConsumerGroupSettings group() {
-            return state.progress().settings("g");
+        ConsumerGroupSettings consumerGroupSettings() {
+            return state.consumerGroups().settings("g");
         }
     }
 
     @Test
     void settingAndClearingReservedSpaceAreSynchronized() {
-        firstGroup.setReserve(500, 2000);
+        firstGroup.setReservedBytes(500, 2000);
         syncBothWays();
         assertThat(otherGroup.topic().reserveBytes()).isEqualTo(500);
 
-        otherGroup.setReserve(0, 3000);
+        otherGroup.setReservedBytes(0, 3000);
         syncBothWays();
         assertThat(firstGroup.topic().reserveBytes()).isZero();
     }
 
     @Test
     void olderBrokerGroupClearsNoReservedSpaceAndSyncsItAfterUpgrade() {
-        otherGroup.withReserves = false;
-        firstGroup.setReserve(500, 2000);
+        otherGroup.supportsReservedSpace = false;
+        firstGroup.setReservedBytes(500, 2000);
         syncBothWays();
         otherGroup.setRetention(100, 3000);
         syncBothWays();
@@ -125,7 +126,7 @@ class SettingsSynchronizerTest {
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
         assertThat(otherGroup.topic().reserveBytes()).isZero();
 
-        otherGroup.withReserves = true;
+        otherGroup.supportsReservedSpace = true;
         syncBothWays();
 
         assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
@@ -145,7 +146,7 @@ class SettingsSynchronizerTest {
     void newestSettingsWinAndSurviveARestart() {
         firstGroup.setRetention(9, 10);
         otherGroup.setRetention(1, 20);
-        firstGroup.attempts("g", 3, 20);
+        firstGroup.setMaxAttempts("g", 3, 20);
         otherGroup.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
@@ -158,11 +159,11 @@ class SettingsSynchronizerTest {
         assertThat(firstGroup.topic().sharedSettings())
                 .isEqualTo(otherGroup.topic().sharedSettings());
         assertThat(firstGroup.topic().retention()).hasHours(1);
-        assertThat(otherGroup.group()).isEqualTo(firstGroup.group());
-        assertThat(otherGroup.group().filterRetention()).isEmpty();
+        assertThat(otherGroup.consumerGroupSettings()).isEqualTo(firstGroup.consumerGroupSettings());
+        assertThat(otherGroup.consumerGroupSettings().filterRetention()).isEmpty();
         assertThat(ReplicatedState.of(firstGroup.store).topics().topic("t")).contains(firstGroup.topic());
-        assertThat(ReplicatedState.of(otherGroup.store).progress().settings("g"))
-                .isEqualTo(firstGroup.group());
+        assertThat(ReplicatedState.of(otherGroup.store).consumerGroups().settings("g"))
+                .isEqualTo(firstGroup.consumerGroupSettings());
     }
 
     @ParameterizedTest
@@ -175,7 +176,7 @@ class SettingsSynchronizerTest {
                         .ifAllFail(Optional.of(AllFailPolicy.GO_ON))
                         .withChangeTime(10)));
         syncBothWays();
-        assertThat(otherGroup.group().waitsIfAllFail()).isFalse();
+        assertThat(otherGroup.consumerGroupSettings().waitsIfAllMessagesFail()).isFalse();
 
         otherGroup.apply(new ConfigureConsumerGroup(
                 NOW,
@@ -183,9 +184,9 @@ class SettingsSynchronizerTest {
                 ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what)).withChangeTime(20)));
         syncBothWays();
 
-        assertThat(firstGroup.group().waitsIfAllFail()).isEqualTo(what != AllFailPolicy.GO_ON);
-        assertThat(ReplicatedState.of(firstGroup.store).progress().settings("g"))
-                .isEqualTo(otherGroup.group());
+        assertThat(firstGroup.consumerGroupSettings().waitsIfAllMessagesFail()).isEqualTo(what != AllFailPolicy.GO_ON);
+        assertThat(ReplicatedState.of(firstGroup.store).consumerGroups().settings("g"))
+                .isEqualTo(otherGroup.consumerGroupSettings());
     }
 
     @Test
@@ -217,41 +218,41 @@ class SettingsSynchronizerTest {
     void changesWithEqualTimestampsResolveIdenticallyInBothGroups() {
         firstGroup.setRetention(9, 10);
         otherGroup.setRetention(1, 10);
-        firstGroup.attempts("g", 3, 10);
-        otherGroup.attempts("g", 4, 10);
+        firstGroup.setMaxAttempts("g", 3, 10);
+        otherGroup.setMaxAttempts("g", 4, 10);
 
         syncBothWays();
 
         assertThat(otherGroup.topic().retention()).hasHours(9);
-        assertThat(firstGroup.group().attempts()).contains(4);
+        assertThat(firstGroup.consumerGroupSettings().attempts()).contains(4);
     }
 
     @Test
     void operatorChangeWinsRegardlessOfItsTimestamp() {
         firstGroup.setRetention(9, 5000);
-        firstGroup.attempts("g", 3, 5000);
+        firstGroup.setMaxAttempts("g", 3, 5000);
         syncBothWays();
 
         otherGroup.setRetention(1, 10);
-        otherGroup.attempts("g", 2, 0);
+        otherGroup.setMaxAttempts("g", 2, 0);
         syncBothWays();
 
         assertThat(firstGroup.topic().retention()).hasHours(1);
-        assertThat(firstGroup.group().attempts()).contains(2);
+        assertThat(firstGroup.consumerGroupSettings().attempts()).contains(2);
     }
 
     @Test
     void staleCopyHasNoEffect() {
         firstGroup.setRetention(9, 10);
-        firstGroup.attempts("g", 3, 10);
-        List<Command> late = firstGroup.settings.page("", false).copies();
+        firstGroup.setMaxAttempts("g", 3, 10);
+        List<Command> late = firstGroup.settings.readPage("", false).settingsCommands();
         otherGroup.setRetention(1, 20);
-        otherGroup.attempts("g", 2, 20);
+        otherGroup.setMaxAttempts("g", 2, 20);
 
         late.forEach(otherGroup::apply);
 
         assertThat(otherGroup.topic().retention()).hasHours(1);
-        assertThat(otherGroup.group().attempts()).contains(2);
+        assertThat(otherGroup.consumerGroupSettings().attempts()).contains(2);
     }
 
     @Test
@@ -280,37 +281,41 @@ class SettingsSynchronizerTest {
     @Test
     void settingsFromBelowTheFeatureLevelHaveNoTimestampAndOverwriteNothing() {
         firstGroup.setRetention(9, 0);
-        firstGroup.attempts("g", 3, 0);
-        otherGroup.attempts("g", 4, 0);
-        firstGroup.attempts("only-here", 5, 0);
+        firstGroup.setMaxAttempts("g", 3, 0);
+        otherGroup.setMaxAttempts("g", 4, 0);
+        firstGroup.setMaxAttempts("only-here", 5, 0);
 
         syncBothWays();
 
-        assertThat(firstGroup.topic().changedMillis() + firstGroup.group().changedMillis())
+        assertThat(firstGroup.topic().changedMillis()
+                        + firstGroup.consumerGroupSettings().changedMillis())
                 .isZero();
         assertThat(otherGroup.topic().retention()).hasDays(3);
-        assertThat(firstGroup.group().attempts()).contains(3);
-        assertThat(otherGroup.state.progress().settings("only-here").attempts()).contains(5);
+        assertThat(firstGroup.consumerGroupSettings().attempts()).contains(3);
+        assertThat(otherGroup.state.consumerGroups().settings("only-here").attempts())
+                .contains(5);
     }
 
     @Test
     void deletedConsumerGroupIsRecreatedOnlyByANewerChange() {
-        firstGroup.attempts("g", 3, 10);
+        firstGroup.setMaxAttempts("g", 3, 10);
         syncBothWays();
-        assertThat(otherGroup.state.progress().existsOnlyBySync("g")).isTrue();
-        assertThat(firstGroup.state.progress().existsOnlyBySync("g")).isFalse();
+        assertThat(otherGroup.state.consumerGroups().existsOnlyThroughSettingsSync("g"))
+                .isTrue();
+        assertThat(firstGroup.state.consumerGroups().existsOnlyThroughSettingsSync("g"))
+                .isFalse();
 
         otherGroup.apply(new DeleteConsumerGroup(NOW, "g", 1, 0));
         assertThat(otherGroup.syncFrom(firstGroup)).isZero();
 
-        firstGroup.attempts("g", 4, 20);
+        firstGroup.setMaxAttempts("g", 4, 20);
         assertThat(otherGroup.syncFrom(firstGroup)).isOne();
     }
 
     @Test
     void settingsArePagedAndEachChangeBumpsTheRevision() {
         for (int i = 0; i < SettingsSynchronizer.PAGE_SIZE + 5; i++) {
-            firstGroup.attempts("g" + i, 3, 10);
+            firstGroup.setMaxAttempts("g" + i, 3, 10);
         }
         long revision = firstGroup.settings.revision();
         firstGroup.setRetention(9, 10);
@@ -340,11 +345,11 @@ class SettingsSynchronizerTest {
         TopicView wide = restarted.topics().topic("wide").orElseThrow();
         assertThat(wide.permission()).isEqualTo(TopicPermission.WRITE);
         assertThat(wide.changedMillis()).isEqualTo(10);
-        assertThat(restarted.progress().subscribers(wide.topicId())).isEqualTo(readers);
-        assertThat(restarted.progress().firstUnreadOffsets(wide.topicId()))
+        assertThat(restarted.consumerGroups().subscribers(wide.topicId())).isEqualTo(readers);
+        assertThat(restarted.consumerGroups().firstUnreadOffsets(wide.topicId()))
                 .extracting(FirstUnreadOffset::offset)
                 .containsExactly(0L, 0L, 0L, 0L);
-        assertThat(restarted.progress().subscribers(firstGroup.topic().topicId()))
+        assertThat(restarted.consumerGroups().subscribers(firstGroup.topic().topicId()))
                 .as("of a topic that was there")
                 .isEmpty();
     }
@@ -360,6 +365,6 @@ class SettingsSynchronizerTest {
         otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level()));
         otherGroup.syncFrom(firstGroup);
 
-        assertThat(otherGroup.group().ackTimeout()).isEqualTo(timeout);
+        assertThat(otherGroup.consumerGroupSettings().ackTimeout()).isEqualTo(timeout);
     }
 }

@@ -246,7 +246,7 @@ class BrokerStateMachineTest {
     void readersAreNotifiedOnceMessagesAreReadable() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         List<String> told = new ArrayList<>();
-        leader.queues.onAdvance((topicId, queueId, end) ->
+        leader.queues.addAppendListener((topicId, queueId, end) ->
                 told.add(topicId + "/" + queueId + ":" + end + "=" + leader.queues.maxOffset(topicId, queueId)));
         leader.commit(new CreateTopic(1, "t", 4, Duration.ofHours(1)));
 

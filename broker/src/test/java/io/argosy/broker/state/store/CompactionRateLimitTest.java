@@ -19,37 +19,39 @@ class CompactionRateLimitTest {
     private static final long SLOW_BYTES_PER_SECOND = 16 << 20;
 
     private final Random random = new Random(1);
-    private long index;
+    private long appliedIndex;
 
     @Test
     void flushCausedByFullBuffersIsNotThrottled(@TempDir Path directory) {
         try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             write(store);
             store.flush();
-            await().until(() -> store.paceBytesPerSecond() < SLOW_BYTES_PER_SECOND);
+            await().until(() -> store.rateLimitBytesPerSecond() < SLOW_BYTES_PER_SECOND);
             List<Long> paces = new CopyOnWriteArrayList<>();
-            store.beforeFlush(() -> paces.add(store.paceBytesPerSecond()));
+            store.beforeFlush(() -> paces.add(store.rateLimitBytesPerSecond()));
 
             while (paces.isEmpty()) {
                 write(store);
-                assertThat(index).as("writes until a flush comes by itself").isLessThan(10_000);
+                assertThat(appliedIndex)
+                        .as("writes until a flush comes by itself")
+                        .isLessThan(10_000);
             }
 
             // Closing waits for a running flush, so a later flush must not call into the store.
             store.beforeFlush(() -> {});
 
             assertThat(paces).allMatch(pace -> pace > 10 * SLOW_BYTES_PER_SECOND);
-            await().until(() -> store.paceBytesPerSecond() < SLOW_BYTES_PER_SECOND);
+            await().until(() -> store.rateLimitBytesPerSecond() < SLOW_BYTES_PER_SECOND);
         }
     }
 
     private void write(RocksStateStore store) {
         byte[] value = new byte[16 << 10];
         random.nextBytes(value);
-        index++;
+        appliedIndex++;
         try (Batch batch = store.newBatch()) {
-            batch.put(Family.META, Long.toString(index).getBytes(StandardCharsets.US_ASCII), value);
-            store.write(batch, index);
+            batch.put(Family.META, Long.toString(appliedIndex).getBytes(StandardCharsets.US_ASCII), value);
+            store.write(batch, appliedIndex);
         }
     }
 }

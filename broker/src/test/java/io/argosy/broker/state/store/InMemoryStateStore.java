@@ -39,13 +39,13 @@ public final class InMemoryStateStore implements StateStore {
     private final Disk disk;
     private long appliedIndex;
     private long durableAppliedIndex;
-    private boolean full;
+    private boolean diskFull;
 
     @SuppressWarnings("ArrayRecordComponent") // handed from the batch to the maps, never compared
     private record Change(Family family, byte[] key, Optional<byte[]> value, Optional<byte[]> rangeEnd) {
 
         void applyTo(Map<Family, NavigableMap<byte[], byte[]>> target) {
-            NavigableMap<byte[], byte[]> map = InMemoryStateStore.map(target, family);
+            NavigableMap<byte[], byte[]> map = InMemoryStateStore.rowsOf(target, family);
             if (rangeEnd.isPresent()) {
                 if (Arrays.compareUnsigned(key, rangeEnd.get()) < 0) {
                     map.subMap(key, rangeEnd.get()).clear();
@@ -75,7 +75,7 @@ public final class InMemoryStateStore implements StateStore {
     public Optional<byte[]> get(Family family, byte[] key) {
         lock.readLock().lock();
         try {
-            return Optional.ofNullable(map(families, family).get(key)).map(byte[]::clone);
+            return Optional.ofNullable(rowsOf(families, family).get(key)).map(byte[]::clone);
         } finally {
             lock.readLock().unlock();
         }
@@ -105,7 +105,7 @@ public final class InMemoryStateStore implements StateStore {
         }
         lock.readLock().lock();
         try {
-            NavigableMap<byte[], byte[]> range = map(families, family).subMap(from, true, to, false);
+            NavigableMap<byte[], byte[]> range = rowsOf(families, family).subMap(from, true, to, false);
             for (Map.Entry<byte[], byte[]> entry : (backwards ? range.descendingMap() : range).entrySet()) {
                 if (!visitor.test(entry.getKey().clone(), entry.getValue().clone())) {
                     return;
@@ -116,7 +116,7 @@ public final class InMemoryStateStore implements StateStore {
         }
     }
 
-    private static NavigableMap<byte[], byte[]> map(Map<Family, NavigableMap<byte[], byte[]>> maps, Family family) {
+    private static NavigableMap<byte[], byte[]> rowsOf(Map<Family, NavigableMap<byte[], byte[]>> maps, Family family) {
         NavigableMap<byte[], byte[]> map = maps.get(family);
         if (map == null) {
             throw new IllegalStateException("no family " + family);
@@ -126,11 +126,11 @@ public final class InMemoryStateStore implements StateStore {
 
     /** From now on it is as on a disk that is full, or that has room again. */
     public void full(boolean isFull) {
-        full = isFull;
+        diskFull = isFull;
     }
 
     private void requireSpace() {
-        if (full) {
+        if (diskFull) {
             throw new NoSpaceException("no room in memory");
         }
     }
@@ -176,8 +176,8 @@ public final class InMemoryStateStore implements StateStore {
         lock.readLock().lock();
         try {
             for (Family family : Family.values()) {
-                map(found.families, family).putAll(map(flushedFamilies, family));
-                map(found.flushedFamilies, family).putAll(map(flushedFamilies, family));
+                rowsOf(found.families, family).putAll(rowsOf(flushedFamilies, family));
+                rowsOf(found.flushedFamilies, family).putAll(rowsOf(flushedFamilies, family));
             }
             found.appliedIndex = durableAppliedIndex;
             found.durableAppliedIndex = durableAppliedIndex;
@@ -211,7 +211,7 @@ public final class InMemoryStateStore implements StateStore {
     @Override
     public long snapshot(Path directory) throws IOException {
         lock.readLock().lock();
-        try (Disk.DiskFile file = create(directory)) {
+        try (Disk.DiskFile file = createSnapshotFile(directory)) {
             int bytes = 8;
             for (NavigableMap<byte[], byte[]> map : families.values()) {
                 bytes += 4;
@@ -221,8 +221,8 @@ public final class InMemoryStateStore implements StateStore {
             }
             ByteBuffer out = ByteBuffer.allocate(bytes).putLong(appliedIndex);
             for (Family family : Family.values()) {
-                out.putInt(map(families, family).size());
-                map(families, family)
+                out.putInt(rowsOf(families, family).size());
+                rowsOf(families, family)
                         .forEach((key, value) -> out.putInt(key.length)
                                 .put(key)
                                 .putInt(value.length)
@@ -236,7 +236,7 @@ public final class InMemoryStateStore implements StateStore {
         }
     }
 
-    private Disk.DiskFile create(Path directory) throws IOException {
+    private Disk.DiskFile createSnapshotFile(Path directory) throws IOException {
         disk.createDirectories(directory);
         return disk.open(directory.resolve(SNAPSHOT_FILE), true);
     }
@@ -264,8 +264,8 @@ public final class InMemoryStateStore implements StateStore {
                     in.get(key);
                     byte[] value = new byte[in.getInt()];
                     in.get(value);
-                    map(families, family).put(key, value);
-                    map(flushedFamilies, family).put(key, value);
+                    rowsOf(families, family).put(key, value);
+                    rowsOf(flushedFamilies, family).put(key, value);
                 }
             }
         } finally {

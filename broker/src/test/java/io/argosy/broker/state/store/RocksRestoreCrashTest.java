@@ -117,7 +117,7 @@ class RocksRestoreCrashTest {
             write(store, "old", 7);
             write(store, "new", 9);
             assertThat(store.durableBytes()).isPositive();
-            List<CheckedFile> sound = checkAll(store);
+            List<CheckedFile> sound = scrubAllFiles(store);
             assertThat(sound)
                     .hasSizeGreaterThan(2)
                     .allMatch(file -> file.problem().isEmpty());
@@ -130,7 +130,7 @@ class RocksRestoreCrashTest {
                 open.write(old ^ 0x10);
             }
 
-            assertThat(checkAll(store))
+            assertThat(scrubAllFiles(store))
                     .filteredOn(file -> file.problem().isPresent())
                     .singleElement()
                     .satisfies(
@@ -138,7 +138,7 @@ class RocksRestoreCrashTest {
         }
     }
 
-    private static List<CheckedFile> checkAll(RocksStateStore store) {
+    private static List<CheckedFile> scrubAllFiles(RocksStateStore store) {
         List<CheckedFile> result = new ArrayList<>();
         Optional<CheckedFile> next = store.checkFileAfter("");
         while (next.isPresent()) {

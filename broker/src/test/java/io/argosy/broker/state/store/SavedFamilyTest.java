@@ -38,7 +38,7 @@ class SavedFamilyTest {
         }
     }
 
-    private List<String> families(String name) throws RocksDBException {
+    private List<String> columnFamilyNames(String name) throws RocksDBException {
         try (Options options = new Options()) {
             return RocksDB.listColumnFamilies(options, directory.resolve(name).toString()).stream()
                     .map(bytes -> new String(bytes, UTF_8))
@@ -54,8 +54,8 @@ class SavedFamilyTest {
             store.snapshot(directory.resolve("snapshot"));
         }
 
-        assertThat(families("state")).contains("meta").doesNotContain("saved");
-        assertThat(families("snapshot")).contains("meta").doesNotContain("saved");
+        assertThat(columnFamilyNames("state")).contains("meta").doesNotContain("saved");
+        assertThat(columnFamilyNames("snapshot")).contains("meta").doesNotContain("saved");
     }
 
     @Test
@@ -82,7 +82,7 @@ class SavedFamilyTest {
 
     /** A backup uploads only the files that its previous checkpoint does not have. */
     @Test
-    void laterSnapshotsShareTheFilesOfUnchangedSavedMessages() throws Exception {
+    void laterSnapshotsShareUnchangedFilesOfMessagesSavedFromRetention() throws Exception {
         Random random = new Random(1);
         try (RocksStateStore store = open("state")) {
             for (int i = 0; i < 2; i++) {

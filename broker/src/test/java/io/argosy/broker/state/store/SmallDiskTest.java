@@ -26,7 +26,7 @@ class SmallDiskTest {
 
     private static final String MOUNT_COMMAND = "mount -t tmpfs -o size=48m,noexec tmpfs \"$1\"";
 
-    private static Process startInNamespace(String script, Path directory, String... more) throws IOException {
+    private static Process startInMountNamespace(String script, Path directory, String... more) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of("unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", directory.toString()));
         command.addAll(List.of(more));
@@ -35,7 +35,7 @@ class SmallDiskTest {
 
     private static boolean mayMount(Path directory) throws InterruptedException {
         try {
-            return startInNamespace(MOUNT_COMMAND, directory).waitFor() == 0;
+            return startInMountNamespace(MOUNT_COMMAND, directory).waitFor() == 0;
         } catch (IOException e) {
             return false; // no such command
         }
@@ -46,7 +46,7 @@ class SmallDiskTest {
             throws Exception {
         assumeTrue(mayMount(directory), "needs Linux with user namespaces, to mount a tmpfs");
 
-        Process process = startInNamespace(
+        Process process = startInMountNamespace(
                 MOUNT_COMMAND + " && shift && exec \"$@\"",
                 directory,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

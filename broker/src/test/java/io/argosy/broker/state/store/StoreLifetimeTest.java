@@ -33,7 +33,7 @@ final class StoreLifetimeTest {
     @TempDir
     private Path directory = Path.of(".");
 
-    private final AtomicLong index = new AtomicLong();
+    private final AtomicLong appliedIndex = new AtomicLong();
 
     @FunctionalInterface
     private interface Call {
@@ -177,7 +177,7 @@ final class StoreLifetimeTest {
                 () -> store.scanBackwards(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> true),
                 store::durableAppliedIndex,
                 store::durableBytes,
-                store::paceBytesPerSecond,
+                store::rateLimitBytesPerSecond,
                 store::flush,
                 () -> store.checkFileAfter(""),
                 () -> store.snapshot(directory.resolve("copy-" + copies.incrementAndGet())));
@@ -243,7 +243,7 @@ final class StoreLifetimeTest {
     private void write(StateStore store, String value) {
         try (Batch batch = store.newBatch()) {
             List.of("a", "b", "c").forEach(key -> batch.put(Family.TOPICS, bytes(key), bytes(value)));
-            store.write(batch, index.incrementAndGet());
+            store.write(batch, appliedIndex.incrementAndGet());
         }
     }
 

@@ -54,37 +54,37 @@ class TopicTableTest {
         assertThat(leader.topics.topic(1)).contains(first);
     }
 
-    private BrokerGroupStage setStage(BrokerGroupStage stage, long emptyAtIndex) {
+    private BrokerGroupStage setBrokerGroupStage(BrokerGroupStage stage, long emptyAtIndex) {
         return leader.commit(new SetBrokerGroupStage(1, stage, emptyAtIndex), BrokerGroupStage.class);
     }
 
     @Test
-    void brokerGroupStageChangeBumpsTheVersionAndSurvivesARestart() {
+    void brokerGroupLifecycleChangeBumpsTheVersionAndSurvivesARestart() {
         List<Long> told = new ArrayList<>();
         leader.topics.lifecycle().onChange(() -> told.add(leader.topics.version()));
 
-        assertThat(setStage(BrokerGroupStage.LEAVING, 0)).isEqualTo(BrokerGroupStage.LEAVING);
-        setStage(BrokerGroupStage.LEAVING, 0);
+        assertThat(setBrokerGroupStage(BrokerGroupStage.LEAVING, 0)).isEqualTo(BrokerGroupStage.LEAVING);
+        setBrokerGroupStage(BrokerGroupStage.LEAVING, 0);
         store.flush();
 
         assertThat(told).containsExactly(1L);
         LeaderFixture restarted = new LeaderFixture(store.crash(), leader.raft.entries());
-        assertThat(restarted.topics.stage()).isEqualTo(BrokerGroupStage.LEAVING);
+        assertThat(restarted.topics.brokerGroupStage()).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(restarted.topics.version()).isEqualTo(1);
     }
 
     @Test
-    void groupIsRemovedOnlyIfDrainingAndStillEmpty() {
+    void brokerGroupIsRemovedOnlyIfDrainingAndStillEmpty() {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
-        assertThat(setStage(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
+        assertThat(setBrokerGroupStage(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
 
         index = leader.commit(new SetBrokerGroupStage(1, BrokerGroupStage.LEAVING, 0));
         create("b", 1);
-        assertThat(setStage(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.LEAVING);
+        assertThat(setBrokerGroupStage(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(leader.topics.all()).hasSize(2);
 
-        assertThat(setStage(BrokerGroupStage.GONE, index + 2)).isEqualTo(BrokerGroupStage.GONE);
-        assertThat(setStage(BrokerGroupStage.SERVING, 0)).isEqualTo(BrokerGroupStage.GONE);
+        assertThat(setBrokerGroupStage(BrokerGroupStage.GONE, index + 2)).isEqualTo(BrokerGroupStage.GONE);
+        assertThat(setBrokerGroupStage(BrokerGroupStage.SERVING, 0)).isEqualTo(BrokerGroupStage.GONE);
         create("c", 1);
         assertThat(leader.topics.all()).isEmpty();
     }
@@ -181,7 +181,7 @@ class TopicTableTest {
 
     @Test
     void queuesPerBrokerGroupAreLimited() {
-        int topics = (int) (TopicTable.GROUP_QUEUES_MAX / QUEUE_COUNT_MAX);
+        int topics = (int) (TopicTable.BROKER_GROUP_QUEUES_MAX / QUEUE_COUNT_MAX);
         for (int i = 0; i < topics; i++) {
             assertThat(create("topic" + i, QUEUE_COUNT_MAX)).isInstanceOf(TopicCommandOutcome.Created.class);
         }
@@ -192,7 +192,7 @@ class TopicTableTest {
     }
 
     @Test
-    void outcomesAreClearedByTheNextApplyBatch() {
+    void commandOutcomesAreClearedByTheNextApplyBatch() {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
         create("b", 1);
 

@@ -44,7 +44,7 @@ final class BrokerGroupReplicas {
     private long leaderlessSinceNanos;
     private ByteString groupUuid = ByteString.EMPTY;
     private long term;
-    private volatile int batchVersion;
+    private volatile int batchFormatVersion;
 
     BrokerGroupReplicas(String name) {
         this.name = name;
@@ -59,8 +59,8 @@ final class BrokerGroupReplicas {
     }
 
     /** Returns the highest batch format version that a replica has announced, or 0 if none has yet. */
-    int batchVersion() {
-        return batchVersion;
+    int batchFormatVersion() {
+        return batchFormatVersion;
     }
 
     Optional<HostPort> leader() {
@@ -72,7 +72,7 @@ final class BrokerGroupReplicas {
      *
      * @param silent whether the replica neither responded nor refused the connection
      */
-    void recordLookup(boolean silent) {
+    void recordLeaderLookup(boolean silent) {
         failedLookups.updateAndGet(before -> silent ? Math.min(before + 1, FAILED_LOOKUPS_MAX) : 0);
     }
 
@@ -117,7 +117,7 @@ final class BrokerGroupReplicas {
         if (sameGroup && view.getTerm() < term) {
             return false;
         }
-        batchVersion = Math.max(sameGroup ? batchVersion : 0, view.getBatchVersion());
+        batchFormatVersion = Math.max(sameGroup ? batchFormatVersion : 0, view.getBatchVersion());
         groupUuid = view.getGroupUuid();
         term = view.getTerm();
         leader = null;

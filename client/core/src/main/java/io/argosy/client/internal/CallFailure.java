@@ -44,7 +44,7 @@ public final class CallFailure extends RuntimeException {
      * Returns a copy of this failure that also records that an earlier attempt of the same request may have taken
      * effect. Returns this failure unchanged if {@code unknownOutcome} is false.
      */
-    CallFailure afterAttempt(boolean unknownOutcome) {
+    CallFailure withEarlierOutcomeUnknown(boolean unknownOutcome) {
         return unknownOutcome ? new CallFailure(kind, code, getMessage(), true) : this;
     }
 

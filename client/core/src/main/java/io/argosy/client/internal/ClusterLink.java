@@ -26,8 +26,8 @@ import java.util.random.RandomGenerator;
  * Thread-safe.
  */
 public final class ClusterLink implements AutoCloseable {
-    private static final long BACKOFF_FIRST_MILLIS = 10;
-    private static final long BACKOFF_LAST_MILLIS = 200;
+    private static final long INITIAL_BACKOFF_MILLIS = 10;
+    private static final long BACKOFF_MILLIS_MAX = 200;
 
     private final ClientSettings settings;
     private final ClientScheduler scheduler;
@@ -111,7 +111,7 @@ public final class ClusterLink implements AutoCloseable {
      * that clients do not retry in lockstep.
      */
     public long backoffMillis(int round) {
-        long full = Math.min(BACKOFF_LAST_MILLIS, BACKOFF_FIRST_MILLIS << Math.min(round, 10));
+        long full = Math.min(BACKOFF_MILLIS_MAX, INITIAL_BACKOFF_MILLIS << Math.min(round, 10));
         return full / 2 + random.nextLong(full / 2 + 1);
     }
 
@@ -168,25 +168,25 @@ public final class ClusterLink implements AutoCloseable {
                 if (StatusCodeClassifier.isSuccess(said.getCode())) {
                     result.complete(response);
                 } else {
-                    failed(StatusCodeClassifier.failure(said, what));
+                    onFailure(StatusCodeClassifier.toCallFailure(said, what));
                 }
             }
 
             @Override
-            public void failed(CallFailure failure) {
-                result.completeExceptionally(failure.afterAttempt(unknownOutcome));
+            public void onFailure(CallFailure failure) {
+                result.completeExceptionally(failure.withEarlierOutcomeUnknown(unknownOutcome));
             }
         });
         return result;
     }
 
     /** Converts the gRPC status of a failed call into a failure that explains the connection problem. */
-    CallFailure notReachable(HostPort server, io.grpc.Status status) {
+    CallFailure unreachableFailure(HostPort server, io.grpc.Status status) {
         boolean given = settings.accessPoints().contains(server);
         var kind = status.getCause() instanceof GrpcCall.LocalFailure
                 ? CallFailure.Kind.LOCAL
                 : CallFailure.Kind.NOT_REACHABLE;
-        return new CallFailure(kind, 0, ErrorExplanations.explainTransport(server, status, settings.tls(), given));
+        return new CallFailure(kind, 0, ErrorExplanations.explainTransportError(server, status, settings.tls(), given));
     }
 
     // --- Server selection.
@@ -212,8 +212,8 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /** Returns the broker group's UUID, or empty bytes if it is not known yet. A recreated group has a new UUID. */
-    public ByteString uuid(String group) {
-        return leaders.uuid(group);
+    public ByteString brokerGroupUuid(String group) {
+        return leaders.brokerGroupUuid(group);
     }
 
     /** Fetches the broker group's current UUID from one of its replicas. Fails with a {@link CallFailure}. */
@@ -235,7 +235,7 @@ public final class ClusterLink implements AutoCloseable {
      * the client first sees the broker group, or for a few seconds after a broker upgrade.
      */
     public boolean supportsBatchVersion2(String group) {
-        return leaders.batchVersion(group) >= CompactBatch.VERSION_2;
+        return leaders.batchFormatVersion(group) >= CompactBatch.VERSION_2;
     }
 
     /** Stops treating a failed or unresponsive server as the leader, until a later lookup names it again. */
@@ -273,7 +273,7 @@ public final class ClusterLink implements AutoCloseable {
         others.removeAll(tried);
         long leftNanos = deadlineNanos - nanoTime();
         Duration share = Duration.ofNanos(Math.max(1_000_000, leftNanos / (1 + others.size())));
-        return leaders.describe(server, share)
+        return leaders.describeCluster(server, share)
                 .exceptionallyCompose(
                         failure -> pickServer(RequestTarget.ANY_SERVER, tried).isPresent() && !closed
                                 ? describeCluster(tried, deadlineNanos)

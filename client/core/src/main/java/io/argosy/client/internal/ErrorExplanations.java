@@ -19,7 +19,7 @@ final class ErrorExplanations {
      * @param tls whether this client uses TLS
      * @param given whether the application configured this server, as opposed to a replica found by discovery
      */
-    static String explainTransport(HostPort server, Status status, boolean tls, boolean given) {
+    static String explainTransportError(HostPort server, Status status, boolean tls, boolean given) {
         if (status.getCause() instanceof GrpcCall.LocalFailure local) {
             return "an error in this client ended the request to " + server + ": " + local.getMessage();
         }
@@ -48,10 +48,10 @@ final class ErrorExplanations {
             }
             if (cause instanceof ConnectException) {
                 if (!given) {
-                    return "replica " + server + " accepts no connections (" + connectReason(text)
+                    return "replica " + server + " accepts no connections (" + connectFailureReason(text)
                             + "): it is down, or there is no leader";
                 }
-                return "no process listens at " + server + " (" + connectReason(text)
+                return "no process listens at " + server + " (" + connectFailureReason(text)
                         + "); check host and port, and that the server runs";
             }
         }
@@ -78,7 +78,7 @@ final class ErrorExplanations {
     }
 
     /** Extracts the operating system's error, which the network library reports as text or as an errno value. */
-    private static String connectReason(String text) {
+    private static String connectFailureReason(String text) {
         if (text.contains("refused") || text.contains("-111")) {
             return "connection refused";
         }

@@ -79,7 +79,7 @@ final class FailoverCall<Q, R> {
 
     /** Uses the timer thread, so that the callback does not run inside the method that starts the RPC. */
     private void fail(CallFailure failure) {
-        link.schedule(0, () -> callback.failed(failure));
+        link.schedule(0, () -> callback.onFailure(failure));
     }
 
     private void markOutcomeUnknown() {
@@ -153,7 +153,7 @@ final class FailoverCall<Q, R> {
             if (StatusCodeClassifier.isUnknownOutcome(code)) {
                 markOutcomeUnknown();
             }
-            lastFailure = StatusCodeClassifier.failure(status, spec.description);
+            lastFailure = StatusCodeClassifier.toCallFailure(status, spec.description);
             link.recheckLeader(spec.target);
             triedServers.clear();
             retryLater();
@@ -163,7 +163,7 @@ final class FailoverCall<Q, R> {
             if (lastFailure == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
                 // Record this error for the final report. A timeout does not replace an earlier error, which usually
                 // says more about the cause.
-                lastFailure = link.notReachable(server, status);
+                lastFailure = link.unreachableFailure(server, status);
             }
             if (status.getCode() != Status.Code.UNIMPLEMENTED) {
                 link.invalidateLeader(spec.target, server);

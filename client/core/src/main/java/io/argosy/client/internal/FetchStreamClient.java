@@ -34,14 +34,14 @@ public final class FetchStreamClient implements AutoCloseable {
                     .build();
 
     /** The flow-control window: the number of responses that may arrive before any is processed. */
-    private static final int INBOUND_MESSAGES = 4;
+    private static final int FLOW_CONTROL_WINDOW_RESPONSES = 4;
 
-    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SHORT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     /** How long to avoid a replica that lacked a requested message or returned corrupt data. */
     private static final long AVOID_REPLICA_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** How often replicas may report that they lack a message before the client passes the error on. */
-    private static final int MISSING_DATA_MAX = 9;
+    private static final int MISSING_DATA_RESPONSES_MAX = 9;
 
     private final ClusterLink link;
     private final RequestTarget.Group group;
@@ -52,10 +52,10 @@ public final class FetchStreamClient implements AutoCloseable {
     // object's monitor.
     private final Map<Long, PendingFetch> pendingFetches = new LinkedHashMap<>();
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
-    /** The open Fetch stream. If null, the next one is opened no earlier than {@link #reopenNanos}. */
+    /** The open Fetch stream. If null, the next one is opened no earlier than {@link #reopenAtNanos}. */
     private @Nullable Stream stream;
 
-    private long reopenNanos;
+    private long reopenAtNanos;
     private long longestWaitNanos;
     private long lastCorrelationId;
     private int failures;
@@ -80,7 +80,7 @@ public final class FetchStreamClient implements AutoCloseable {
         this.group = new RequestTarget.Group(group);
         this.headerSigner = headerSigner;
         this.timeoutCheck = new RecurringCheck(link, this::checkStream);
-        this.reopenNanos = link.nanoTime();
+        this.reopenAtNanos = link.nanoTime();
     }
 
     /**
@@ -105,7 +105,7 @@ public final class FetchStreamClient implements AutoCloseable {
             } else {
                 openIfDue();
             }
-            timeoutCheck.scheduleWithin(CHECK_NANOS);
+            timeoutCheck.scheduleWithin(CHECK_INTERVAL_NANOS);
         }
         return fetch;
     }
@@ -140,7 +140,7 @@ public final class FetchStreamClient implements AutoCloseable {
         }
         stream = null;
         left.call.cancel(Status.CANCELLED.withDescription("no longer wanted"));
-        reopenNanos = link.nanoTime() + waitNanos;
+        reopenAtNanos = link.nanoTime() + waitNanos;
         openIfDue();
     }
 
@@ -149,8 +149,8 @@ public final class FetchStreamClient implements AutoCloseable {
         if (closed || pendingFetches.isEmpty() || link.isClosed()) {
             return;
         }
-        if (now - reopenNanos < 0) {
-            timeoutCheck.scheduleWithin(reopenNanos - now);
+        if (now - reopenAtNanos < 0) {
+            timeoutCheck.scheduleWithin(reopenAtNanos - now);
             return;
         }
         Optional<HostPort> server = pickServer();
@@ -158,7 +158,7 @@ public final class FetchStreamClient implements AutoCloseable {
             stream = new Stream(server.get());
             pendingFetches.values().forEach(stream::send);
         } else {
-            reopenNanos = now + SHORT_RETRY_NANOS;
+            reopenAtNanos = now + SHORT_RETRY_NANOS;
             timeoutCheck.scheduleWithin(SHORT_RETRY_NANOS);
         }
     }
@@ -191,7 +191,7 @@ public final class FetchStreamClient implements AutoCloseable {
         } else if (shouldSwitchToLeader(stream)) {
             abandonStream(stream, false, 0);
         }
-        return CHECK_NANOS;
+        return CHECK_INTERVAL_NANOS;
     }
 
     /** Even without new messages, a healthy server responds when a long poll's wait time ends. */
@@ -222,7 +222,7 @@ public final class FetchStreamClient implements AutoCloseable {
         }
         from.waitStartNanos = link.nanoTime();
         failures = 0;
-        if (response.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.missingDataCount < MISSING_DATA_MAX) {
+        if (response.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.missingDataCount < MISSING_DATA_RESPONSES_MAX) {
             abandonStream(from, true, SHORT_RETRY_NANOS);
             return Optional.empty();
         }
@@ -241,17 +241,17 @@ public final class FetchStreamClient implements AutoCloseable {
                         CallFailure.Kind.REFUSED,
                         0,
                         "fetching was rejected: "
-                                + link.notReachable(which.server, status).getMessage());
+                                + link.unreachableFailure(which.server, status).getMessage());
                 List<PendingFetch> rejected = List.copyOf(pendingFetches.values());
                 pendingFetches.clear();
-                rejected.forEach(fetch -> link.schedule(0, () -> fetch.callback.failed(failure)));
+                rejected.forEach(fetch -> link.schedule(0, () -> fetch.callback.onFailure(failure)));
             }
             default -> {
                 if (!status.isOk()) {
                     link.invalidateLeader(group, which.server);
                 }
                 long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(failures++));
-                reopenNanos = link.nanoTime() + Math.max(SHORT_RETRY_NANOS, waitNanos);
+                reopenAtNanos = link.nanoTime() + Math.max(SHORT_RETRY_NANOS, waitNanos);
                 openIfDue();
             }
         }
@@ -268,9 +268,10 @@ public final class FetchStreamClient implements AutoCloseable {
         Stream(HostPort server) {
             this.server = server;
             // A restored broker group rejects the stream until the client has looked up the group's new UUID.
-            RequestHeaderSigner signer = headerSigner.withExpectedGroup(group.name(), link.uuid(group.name()));
+            RequestHeaderSigner signer =
+                    headerSigner.withExpectedBrokerGroup(group.name(), link.brokerGroupUuid(group.name()));
             this.call = new GrpcCall<>(link, new GrpcCall.Spec<>(server, FETCH, CallOptions.DEFAULT, signer), this);
-            call.start(INBOUND_MESSAGES);
+            call.start(FLOW_CONTROL_WINDOW_RESPONSES);
         }
 
         void send(PendingFetch fetch) {

@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
  * A range of consecutive messages of one queue, in their stored format.
  *
  * @param baseOffset the queue offset of the first message
- * @param firstOrdinal the index of the first message within the payload
+ * @param firstIndexInBatch the index of the first message within the payload
  * @param timestampMillis the time at which the messages were stored
  * @param payload the log command that contains the messages, as a view of the response
  */
 public record FetchedMessageRange(
-        long baseOffset, int firstOrdinal, int count, long timestampMillis, ByteBuffer payload) {}
+        long baseOffset, int firstIndexInBatch, int count, long timestampMillis, ByteBuffer payload) {}

@@ -62,9 +62,9 @@ final class GrpcCall<Q, R> {
         /** The gRPC call has started, and requests can be sent. */
         OPEN,
         /** The gRPC call is half-closed: no more requests can be sent, but responses can still arrive. */
-        FINISHED,
+        HALF_CLOSED,
         /** The gRPC call was canceled, and all further operations on it are ignored. */
-        LEFT
+        CANCELED
     }
 
     private final ClusterLink link;
@@ -72,14 +72,14 @@ final class GrpcCall<Q, R> {
     private final Listener<R> listener;
 
     /** Serializes the operations on the gRPC call, and thereby guards {@code state} and {@code call}. */
-    private final SynchronizationContext serializer =
+    private final SynchronizationContext callSyncContext =
             new SynchronizationContext((thread, failure) -> onGrpcException(failure));
 
     private State state = State.NEW;
     private @Nullable ClientCall<Q, R> call;
 
     /** Serializes the listener's callbacks, and thereby guards {@link #finished}. */
-    private final SynchronizationContext events =
+    private final SynchronizationContext listenerSyncContext =
             new SynchronizationContext((thread, failure) -> onListenerException(failure));
 
     private boolean finished;
@@ -97,7 +97,7 @@ final class GrpcCall<Q, R> {
      * @param responsesMax the number of responses that may arrive before {@link #requestNext} is called
      */
     void start(int responsesMax) {
-        serializer.execute(() -> {
+        callSyncContext.execute(() -> {
             if (state == State.NEW) {
                 runInGrpc(() -> {
                     ClientCall<Q, R> started =
@@ -125,14 +125,14 @@ final class GrpcCall<Q, R> {
     /** Half-closes the call: no more requests will be sent. */
     void halfClose() {
         runIfState(now -> now == State.OPEN, open -> {
-            state = State.FINISHED;
+            state = State.HALF_CLOSED;
             open.halfClose();
         });
     }
 
     /** Tells gRPC's flow control that the listener is ready for one more response. */
     void requestNext() {
-        runIfState(now -> now != State.LEFT, open -> open.request(1));
+        runIfState(now -> now != State.CANCELED, open -> open.request(1));
     }
 
     /**
@@ -140,20 +140,20 @@ final class GrpcCall<Q, R> {
      * given status instead of the status that gRPC reports.
      */
     void cancel(Status status) {
-        runIfState(now -> now != State.LEFT, open -> {
-            state = State.LEFT;
+        runIfState(now -> now != State.CANCELED, open -> {
+            state = State.CANCELED;
             open.cancel(status.getDescription(), status.getCause());
         });
         // Set the state to canceled in a separate task, because the task above is skipped if the gRPC call was never
         // started.
-        serializer.execute(() -> state = State.LEFT);
-        events.executeLater(() -> notifyClosed(status));
-        link.schedule(0, events::drain);
+        callSyncContext.execute(() -> state = State.CANCELED);
+        listenerSyncContext.executeLater(() -> notifyClosed(status));
+        link.schedule(0, listenerSyncContext::drain);
     }
 
     /** Runs an operation on the gRPC call, unless the current state does not allow it. */
     private void runIfState(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
-        serializer.execute(() -> {
+        callSyncContext.execute(() -> {
             ClientCall<Q, R> open = call;
             if (open != null && allowed.test(state)) {
                 runInGrpc(() -> action.accept(open));
@@ -172,12 +172,12 @@ final class GrpcCall<Q, R> {
     }
 
     private void dispatch(Runnable event) {
-        events.executeLater(event);
+        listenerSyncContext.executeLater(event);
         if (IN_GRPC.get() && !Thread.currentThread().equals(callbackThread)) {
-            link.schedule(0, events::drain);
+            link.schedule(0, listenerSyncContext::drain);
         } else {
             // If this thread is already inside a callback, the event runs after that callback returns.
-            events.drain();
+            listenerSyncContext.drain();
         }
     }
 
@@ -189,8 +189,8 @@ final class GrpcCall<Q, R> {
     }
 
     private void onGrpcException(Throwable failure) {
-        state = state == State.OPEN ? State.FINISHED : state;
-        cancel(failed(failure));
+        state = state == State.OPEN ? State.HALF_CLOSED : state;
+        cancel(toLocalFailureStatus(failure));
     }
 
     private void onListenerException(Throwable failure) {
@@ -199,10 +199,10 @@ final class GrpcCall<Q, R> {
                 spec.server,
                 spec.method.getFullMethodName(),
                 failure);
-        cancel(failed(failure));
+        cancel(toLocalFailureStatus(failure));
     }
 
-    private static Status failed(Throwable failure) {
+    private static Status toLocalFailureStatus(Throwable failure) {
         return Status.INTERNAL
                 .withDescription(String.valueOf(failure.getMessage()))
                 .withCause(new LocalFailure(failure));

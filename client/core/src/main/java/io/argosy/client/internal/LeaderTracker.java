@@ -37,8 +37,8 @@ final class LeaderTracker {
     private static final Logger log = LoggerFactory.getLogger(LeaderTracker.class);
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
-    private static final long SEARCH_FIRST_MILLIS = 20;
-    private static final long SEARCH_LAST_MILLIS = 500;
+    private static final long INITIAL_SEARCH_BACKOFF_MILLIS = 20;
+    private static final long SEARCH_BACKOFF_MILLIS_MAX = 500;
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(500);
 
     private final ClusterLink link;
@@ -63,18 +63,18 @@ final class LeaderTracker {
         link.schedulePeriodic(CHECK_INTERVAL, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
     }
 
-    private BrokerGroupReplicas group(String name) {
+    private BrokerGroupReplicas replicasOf(String name) {
         return groups.computeIfAbsent(name, BrokerGroupReplicas::new);
     }
 
     /** Picks a replica for the next attempt that is not in {@code tried}, if there is one. */
     Optional<HostPort> pickReplica(String group, Set<HostPort> tried) {
-        return group(group).pickReplica(tried, link.connections());
+        return replicasOf(group).pickReplica(tried, link.connections());
     }
 
     /** Returns the broker group's leader, as far as this client knows. */
     Optional<HostPort> leader(String group) {
-        return group(group).leader();
+        return replicasOf(group).leader();
     }
 
     Set<HostPort> knownReplicas() {
@@ -85,28 +85,28 @@ final class LeaderTracker {
 
     /** Returns whether no replica of the broker group is reachable, or too few to elect a leader. */
     boolean isDown(String name) {
-        BrokerGroupReplicas group = group(name);
+        BrokerGroupReplicas group = replicasOf(name);
         List<HostPort> replicas = group.replicas();
         long down = replicas.stream().filter(link.connections()::isDown).count();
         return group.isUnresponsive() || down == replicas.size() || group.lacksMajority(down);
     }
 
     /** Returns the broker group's UUID, or empty bytes if it is not known yet. A recreated group has a new UUID. */
-    ByteString uuid(String name) {
-        return group(name).uuid();
+    ByteString brokerGroupUuid(String name) {
+        return replicasOf(name).uuid();
     }
 
     CompletableFuture<ByteString> fetchGroupUuid(String name, Duration timeout) {
         return pickReplica(name, Set.of())
-                .map(server -> describe(server, timeout)
+                .map(server -> describeCluster(server, timeout)
                         .thenAccept(this::updateLeaders)
-                        .thenApply(learned -> uuid(name)))
+                        .thenApply(learned -> brokerGroupUuid(name)))
                 .orElseGet(() -> CompletableFuture.failedFuture(new CallFailure(
                         CallFailure.Kind.NOT_REACHABLE, 0, "no replica of broker group " + name + " is known")));
     }
 
-    int batchVersion(String name) {
-        return group(name).batchVersion();
+    int batchFormatVersion(String name) {
+        return replicasOf(name).batchFormatVersion();
     }
 
     UnresponsiveLeaderDetector stallDetector() {
@@ -117,7 +117,7 @@ final class LeaderTracker {
 
     /** Stops treating a failed or unresponsive server as the leader, and starts a lookup that may name it again. */
     void invalidateLeader(String name, HostPort server) {
-        BrokerGroupReplicas group = group(name);
+        BrokerGroupReplicas group = replicasOf(name);
         group.invalidateLeader(server);
         searchLeader(group);
     }
@@ -125,7 +125,7 @@ final class LeaderTracker {
     /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
     void recheckLeader(String name) {
         if (groupsInRecheck.add(name)) {
-            lookUpLeader(group(name), 0, false);
+            lookUpLeader(replicasOf(name), 0, false);
         }
     }
 
@@ -151,9 +151,9 @@ final class LeaderTracker {
      * the leader, and switching to another follower would not help.
      */
     void queryOtherReplicas(String name, HostPort silent) {
-        group(name)
+        replicasOf(name)
                 .pickExcluding(Set.of(silent), link.connections())
-                .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::updateLeaders));
+                .ifPresent(other -> describeCluster(other, DESCRIBE_TIMEOUT).thenAccept(this::updateLeaders));
     }
 
     // --- Leader lookups.
@@ -180,11 +180,11 @@ final class LeaderTracker {
         HostPort server = link.connections().isBroken(known.get())
                 ? link.pickServer(RequestTarget.ANY_SERVER, Set.of()).orElse(known.get())
                 : known.get();
-        describe(server, DESCRIBE_TIMEOUT)
+        describeCluster(server, DESCRIBE_TIMEOUT)
                 .thenAccept(cluster -> updateLeaders(cluster, group, server))
                 .whenComplete((learned, failure) -> {
                     if (group.replicas().contains(server)) {
-                        group.recordLookup(
+                        group.recordLeaderLookup(
                                 failure != null && !link.connections().isBroken(server));
                     }
                     if (failure != null) {
@@ -204,13 +204,13 @@ final class LeaderTracker {
             groupsInLookup.remove(group.name());
             log.debug("found leader group={} leader={}", group.name(), group.leader());
         } else {
-            long waitMillis = Math.min(SEARCH_LAST_MILLIS, SEARCH_FIRST_MILLIS << Math.min(round, 8));
+            long waitMillis = Math.min(SEARCH_BACKOFF_MILLIS_MAX, INITIAL_SEARCH_BACKOFF_MILLIS << Math.min(round, 8));
             link.trySchedule(waitMillis, () -> lookUpLeader(group, round + 1, true));
         }
     }
 
     void trackGroups(DescribeClusterResponse cluster) {
-        cluster.getGroupsList().forEach(view -> group(view.getName()));
+        cluster.getGroupsList().forEach(view -> replicasOf(view.getName()));
         updateLeaders(cluster);
     }
 
@@ -271,7 +271,7 @@ final class LeaderTracker {
     }
 
     void updateReplicas(String name, List<HostPort> addresses) {
-        BrokerGroupReplicas group = group(name);
+        BrokerGroupReplicas group = replicasOf(name);
         if (!addresses.isEmpty() && !Set.copyOf(group.replicas()).equals(Set.copyOf(addresses))) {
             log.info("group={} replicas={}", name, addresses);
             group.updateReplicas(addresses);
@@ -280,7 +280,7 @@ final class LeaderTracker {
         }
     }
 
-    CompletableFuture<DescribeClusterResponse> describe(HostPort server, Duration timeout) {
+    CompletableFuture<DescribeClusterResponse> describeCluster(HostPort server, Duration timeout) {
         CompletableFuture<DescribeClusterResponse> result = new CompletableFuture<>();
         new GrpcCall<>(
                         link,
@@ -299,7 +299,7 @@ final class LeaderTracker {
                                 if (status.isOk() && response != null) {
                                     result.complete(response);
                                 } else {
-                                    result.completeExceptionally(link.notReachable(server, status));
+                                    result.completeExceptionally(link.unreachableFailure(server, status));
                                 }
                             }
                         })

@@ -42,10 +42,10 @@ final class NettyChannelFactory implements ChannelFactory {
      * @throws IllegalArgumentException if the certificates or the key cannot be used
      */
     NettyChannelFactory(ClientSettings settings) {
-        this.tls = settings.tls() ? Optional.of(context(settings)) : Optional.empty();
+        this.tls = settings.tls() ? Optional.of(createSslContext(settings)) : Optional.empty();
     }
 
-    private static SslContext context(ClientSettings settings) {
+    private static SslContext createSslContext(ClientSettings settings) {
         try {
             SslContextBuilder ssl = GrpcSslContexts.forClient();
             if (settings.trustAnyCertificate()) {
@@ -53,7 +53,7 @@ final class NettyChannelFactory implements ChannelFactory {
                 ssl.endpointIdentificationAlgorithm(null);
             } else if (settings.trustedCertificates().isPresent()) {
                 Path file = settings.trustedCertificates().get();
-                ssl.trustManager(PemCodec.certificates(file, PemFiles.text(file)));
+                ssl.trustManager(PemCodec.parseCertificates(file, PemFiles.readText(file)));
             }
             if (settings.certificate().isPresent()) {
                 PemFiles.Content own = settings.certificate().get().read();

@@ -34,7 +34,7 @@ final class OpenTelemetryPropagator implements TracePropagator {
     };
 
     @Override
-    public Map<String, String> current() {
+    public Map<String, String> currentTraceHeaders() {
         if (!Span.current().getSpanContext().isValid()) {
             return Map.of();
         }

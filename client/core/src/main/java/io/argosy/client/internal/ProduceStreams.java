@@ -40,7 +40,7 @@ public final class ProduceStreams implements AutoCloseable {
      * The interval at which unacknowledged batches are checked for timeouts and due retries. The timer runs only while
      * such batches exist.
      */
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
@@ -80,7 +80,7 @@ public final class ProduceStreams implements AutoCloseable {
          */
         default void onResponseEnd() {}
 
-        void failed(CallFailure failure);
+        void onFailure(CallFailure failure);
 
         /**
          * Returns whether the sender has given up on this batch, which then fails as if it had timed out. Polled
@@ -98,7 +98,7 @@ public final class ProduceStreams implements AutoCloseable {
      * @param deadlineNanos the deadline, in the time of {@link ClusterLink#nanoTime}
      */
     public record OutgoingBatch(
-            RouteQueue queue, Supplier<SealedBatch> batch, long deadlineNanos, BatchCallback outcome) {}
+            RouteQueue queue, Supplier<SealedBatch> batch, long deadlineNanos, BatchCallback callback) {}
 
     /**
      * Sends batches in one request. Each batch that needs a retry is resent on its own.
@@ -118,7 +118,7 @@ public final class ProduceStreams implements AutoCloseable {
                         0,
                         "sending to topic " + outgoing.queue.topic() + " failed: the messages could not be encoded: "
                                 + e);
-                link.schedule(0, () -> outgoing.outcome.failed(failure));
+                link.schedule(0, () -> outgoing.callback.onFailure(failure));
             }
         }
         if (deliveries.isEmpty()) {
@@ -130,17 +130,17 @@ public final class ProduceStreams implements AutoCloseable {
                 dispatch(deliveries);
             }
         }
-        timeoutCheck.scheduleWithin(link.isClosed() ? 0 : CHECK_NANOS);
+        timeoutCheck.scheduleWithin(link.isClosed() ? 0 : CHECK_INTERVAL_NANOS);
     }
 
     /** Closes the gRPC streams as soon as every batch in flight has succeeded or failed. */
     @Override
     public synchronized void close() {
         closed = true;
-        finishIfDone();
+        halfCloseStreamsIfDrained();
     }
 
-    private void finishIfDone() {
+    private void halfCloseStreamsIfDrained() {
         if (closed && pendingBatches.isEmpty()) {
             streams.values().forEach(stream -> stream.call.halfClose());
         }
@@ -162,7 +162,7 @@ public final class ProduceStreams implements AutoCloseable {
 
         /**
          * The gRPC stream on which the batch is in flight, or null while the batch waits to be resent at
-         * {@link #dueNanos}.
+         * {@link #retryAtNanos}.
          */
         private @Nullable Stream stream;
 
@@ -173,13 +173,13 @@ public final class ProduceStreams implements AutoCloseable {
         private long correlationId;
 
         private long sentNanos;
-        private long dueNanos;
+        private long retryAtNanos;
 
         PendingBatch(OutgoingBatch outgoing, SealedBatch batch, long nowNanos) {
             this.outgoing = outgoing;
             this.batch = batch;
             this.target = new RequestTarget.Group(outgoing.queue.group());
-            this.dueNanos = nowNanos;
+            this.retryAtNanos = nowNanos;
         }
 
         String description() {
@@ -210,7 +210,7 @@ public final class ProduceStreams implements AutoCloseable {
     private void backOff(PendingBatch delivery) {
         delivery.triedServers.clear();
         long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.retryRound++));
-        delivery.dueNanos = link.nanoTime() + waitNanos;
+        delivery.retryAtNanos = link.nanoTime() + waitNanos;
         timeoutCheck.scheduleWithin(waitNanos);
     }
 
@@ -225,8 +225,8 @@ public final class ProduceStreams implements AutoCloseable {
         if (!pendingBatches.remove(delivery)) {
             throw new IllegalStateException("a batch has two outcomes");
         }
-        finishIfDone();
-        return delivery.outgoing.outcome;
+        halfCloseStreamsIfDrained();
+        return delivery.outgoing.callback;
     }
 
     /**
@@ -234,7 +234,7 @@ public final class ProduceStreams implements AutoCloseable {
      */
     private void fail(PendingBatch delivery, CallFailure failure) {
         BatchCallback outcome = untrack(delivery);
-        link.schedule(0, () -> outcome.failed(failure));
+        link.schedule(0, () -> outcome.onFailure(failure));
     }
 
     // --- The following methods handle timer ticks and gRPC stream events.
@@ -244,13 +244,13 @@ public final class ProduceStreams implements AutoCloseable {
         long now = link.nanoTime();
         long timeoutNanos = link.settings().requestTimeout().toNanos();
         List<PendingBatch> due = new ArrayList<>();
-        long nextNanos = CHECK_NANOS;
+        long nextNanos = CHECK_INTERVAL_NANOS;
         for (PendingBatch delivery : List.copyOf(pendingBatches)) {
             if (link.isClosed()) {
                 fail(
                         delivery,
                         new CallFailure(Kind.CLOSED, 0, delivery.description() + " ended: the client was closed"));
-            } else if (now - delivery.outgoing.deadlineNanos >= 0 || delivery.outgoing.outcome.isAbandoned()) {
+            } else if (now - delivery.outgoing.deadlineNanos >= 0 || delivery.outgoing.callback.isAbandoned()) {
                 delivery.outcomeUnknown |= delivery.stream != null;
                 fail(
                         delivery,
@@ -259,10 +259,10 @@ public final class ProduceStreams implements AutoCloseable {
                                 delivery.outcomeUnknown,
                                 delivery.lastFailure,
                                 "no server responded"));
-            } else if (delivery.stream == null && now - delivery.dueNanos >= 0) {
+            } else if (delivery.stream == null && now - delivery.retryAtNanos >= 0) {
                 due.add(delivery);
             } else if (delivery.stream == null) {
-                nextNanos = Math.min(nextNanos, delivery.dueNanos - now);
+                nextNanos = Math.min(nextNanos, delivery.retryAtNanos - now);
             }
         }
         for (Stream stream : streams.values()) {
@@ -296,7 +296,7 @@ public final class ProduceStreams implements AutoCloseable {
             RouteQueue queue = delivery.outgoing.queue;
             return Optional.of(() -> {
                 if (response.getQueueCount() > 0) {
-                    link.routes().onQueueCount(queue.topic(), queue.group(), response.getQueueCount());
+                    link.routes().onQueueCountReported(queue.topic(), queue.group(), response.getQueueCount());
                 }
                 outcome.onStored(response.getBaseOffset(), response.getTopicId(), untouched);
             });
@@ -305,11 +305,11 @@ public final class ProduceStreams implements AutoCloseable {
                 .setCodeValue(response.getCode())
                 .setMessage(response.getMessage())
                 .build();
-        CallFailure failure = StatusCodeClassifier.failure(status, delivery.description());
+        CallFailure failure = StatusCodeClassifier.toCallFailure(status, delivery.description());
         if (!StatusCodeClassifier.isRetryable(status.getCode())) {
             BatchCallback outcome = untrack(delivery);
-            CallFailure rejection = failure.afterAttempt(delivery.outcomeUnknown);
-            return Optional.of(() -> outcome.failed(rejection));
+            CallFailure rejection = failure.withEarlierOutcomeUnknown(delivery.outcomeUnknown);
+            return Optional.of(() -> outcome.onFailure(rejection));
         }
         delivery.outcomeUnknown |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
         delivery.lastFailure = failure;
@@ -332,7 +332,7 @@ public final class ProduceStreams implements AutoCloseable {
                 .map(delivery -> delivery.target)
                 .distinct()
                 .forEach(group -> link.invalidateLeader(group, stream.server));
-        CallFailure failure = link.notReachable(stream.server, status);
+        CallFailure failure = link.unreachableFailure(stream.server, status);
         for (PendingBatch delivery : carried) {
             stream.detach(delivery);
             delivery.lastFailure = failure;
@@ -400,7 +400,7 @@ public final class ProduceStreams implements AutoCloseable {
         void detach(PendingBatch delivery) {
             inFlight.remove(delivery.correlationId);
             delivery.stream = null;
-            delivery.dueNanos = link.nanoTime();
+            delivery.retryAtNanos = link.nanoTime();
         }
 
         void recordResponse() {

@@ -26,7 +26,7 @@ public final class RequestHeaderSigner {
     /** The client version that is reported to servers. */
     public static final String VERSION = "0.1.0";
 
-    private static final Metadata.Key<String> PROTOCOL = ClientHeaders.key("x-mq-protocol");
+    private static final Metadata.Key<String> PROTOCOL = ClientHeaders.headerKey("x-mq-protocol");
     private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     /**
@@ -39,13 +39,13 @@ public final class RequestHeaderSigner {
      * The default value of the client-language request header. Brokers infer client behavior from that header: "JAVA"
      * means that the client chooses queues itself and processes the messages of a response in order.
      */
-    private static final String DEFAULT_LANGUAGE = "JAVA";
+    private static final String DEFAULT_LANGUAGE_HEADER = "JAVA";
 
     /**
      * The value of the client-language request header for a consumer that processes the messages of a response
      * concurrently. To preserve FIFO order, brokers then put at most one message of each message group into a response.
      */
-    private static final String CONCURRENT_LANGUAGE = "ARGOSY";
+    private static final String CONCURRENT_CONSUMER_LANGUAGE_HEADER = "ARGOSY";
 
     private final String clientId;
     private final String language;
@@ -56,7 +56,7 @@ public final class RequestHeaderSigner {
     private volatile CachedSignature cachedSignature = new CachedSignature("", "", Long.MIN_VALUE / 2);
 
     public RequestHeaderSigner(String clientId, ClientSettings settings) {
-        this(clientId, DEFAULT_LANGUAGE, settings);
+        this(clientId, DEFAULT_LANGUAGE_HEADER, settings);
     }
 
     private RequestHeaderSigner(String clientId, String language, ClientSettings settings) {
@@ -84,7 +84,7 @@ public final class RequestHeaderSigner {
      *
      * @param groupUuid the UUID for which the offsets are valid; empty if unknown, which turns off the check
      */
-    public RequestHeaderSigner withExpectedGroup(String brokerGroup, ByteString groupUuid) {
+    public RequestHeaderSigner withExpectedBrokerGroup(String brokerGroup, ByteString groupUuid) {
         return new RequestHeaderSigner(
                 this, headers -> GroupUuidInterceptor.setExpectedUuid(headers, brokerGroup, groupUuid));
     }
@@ -93,7 +93,7 @@ public final class RequestHeaderSigner {
      * Returns a signer whose headers tell brokers that the consumer processes all messages of a response concurrently.
      */
     public static RequestHeaderSigner forConcurrentConsumer(String clientId, ClientSettings settings) {
-        return new RequestHeaderSigner(clientId, CONCURRENT_LANGUAGE, settings);
+        return new RequestHeaderSigner(clientId, CONCURRENT_CONSUMER_LANGUAGE_HEADER, settings);
     }
 
     public String clientId() {
@@ -122,7 +122,7 @@ public final class RequestHeaderSigner {
     private void sign(Metadata headers, AccessKey key) {
         CachedSignature current = cachedSignature;
         Instant now = clock.instant();
-        if (Math.abs(now.toEpochMilli() - current.atMillis) > SIGNATURE_TTL_MILLIS) {
+        if (Math.abs(now.toEpochMilli() - current.signedAtMillis) > SIGNATURE_TTL_MILLIS) {
             String dateTime = DATE_FORMAT.format(now);
             current = new CachedSignature(dateTime, signature(key.secretKey(), dateTime), now.toEpochMilli());
             cachedSignature = current;
@@ -139,5 +139,5 @@ public final class RequestHeaderSigner {
         return HexFormat.of().withUpperCase().formatHex(code);
     }
 
-    private record CachedSignature(String dateTime, String signature, long atMillis) {}
+    private record CachedSignature(String dateTime, String signature, long signedAtMillis) {}
 }

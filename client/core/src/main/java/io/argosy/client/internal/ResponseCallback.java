@@ -7,7 +7,7 @@ public interface ResponseCallback<R> {
 
     void onResponse(R response);
 
-    void failed(CallFailure failure);
+    void onFailure(CallFailure failure);
 
     /**
      * Called when one attempt of the request ends without showing whether it took effect, for example by timing out.
@@ -28,7 +28,7 @@ public interface ResponseCallback<R> {
             }
 
             @Override
-            public void failed(CallFailure failure) {
+            public void onFailure(CallFailure failure) {
                 onFailure.accept(failure);
             }
         };

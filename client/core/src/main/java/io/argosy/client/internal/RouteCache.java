@@ -32,11 +32,12 @@ final class RouteCache {
      * queues. One refresh may not be enough, because the name servers, which serve routes, learn of new queues with a
      * short delay.
      */
-    private static final long REFRESH_MIN_NANOS = Duration.ofMillis(200).toNanos();
+    private static final long REFRESH_INTERVAL_MIN_NANOS =
+            Duration.ofMillis(200).toNanos();
 
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
-    private final BiConsumer<String, List<HostPort>> onReplicas;
+    private final BiConsumer<String, List<HostPort>> onReplicasDiscovered;
     private final Map<String, CompletableFuture<TopicRoute>> routes = new ConcurrentHashMap<>();
     private final Map<String, CachedRoute> routesByTopic = new ConcurrentHashMap<>();
     private final Map<QueueCountKey, ReportedQueueCount> queueCounts = new ConcurrentHashMap<>();
@@ -59,12 +60,12 @@ final class RouteCache {
     /**
      * Creates an empty cache.
      *
-     * @param onReplicas called with the replica addresses of each broker group in a new route
+     * @param onReplicasDiscovered called with the replica addresses of each broker group in a new route
      */
-    RouteCache(ClusterLink link, RequestHeaderSigner signer, BiConsumer<String, List<HostPort>> onReplicas) {
+    RouteCache(ClusterLink link, RequestHeaderSigner signer, BiConsumer<String, List<HostPort>> onReplicasDiscovered) {
         this.link = link;
         this.signer = signer;
-        this.onReplicas = onReplicas;
+        this.onReplicasDiscovered = onReplicasDiscovered;
         link.schedulePeriodic(REFRESH_INTERVAL, this::refreshAll);
     }
 
@@ -129,7 +130,7 @@ final class RouteCache {
      * Handles a broker group's report of how many queues it has for a topic, by refreshing the topic's route if the
      * cached route disagrees. This is cheap when the count has not changed.
      */
-    void onQueueCount(String topic, String group, int count) {
+    void onQueueCountReported(String topic, String group, int count) {
         QueueCountKey key = new QueueCountKey(topic, group);
         ReportedQueueCount before = queueCounts.get(key);
         if (before != null && before.queues == count) {
@@ -139,7 +140,7 @@ final class RouteCache {
         long now = link.nanoTime();
         if (known == null || known.queues(group) == count) {
             queueCounts.put(key, new ReportedQueueCount(count, now));
-        } else if (before == null || now - before.requestedNanos >= REFRESH_MIN_NANOS) {
+        } else if (before == null || now - before.requestedNanos >= REFRESH_INTERVAL_MIN_NANOS) {
             // Remember the queue count of the cached route, not the count that the broker reported. If the refreshed
             // route is still outdated, the broker's next report then triggers another refresh.
             queueCounts.put(key, new ReportedQueueCount(known.queues(group), now));
@@ -151,7 +152,7 @@ final class RouteCache {
     List<String> topicsIn(String group) {
         return routesByTopic.values().stream()
                 .map(CachedRoute::route)
-                .filter(route -> route.groups().contains(group))
+                .filter(route -> route.brokerGroups().contains(group))
                 .map(TopicRoute::topic)
                 .toList();
     }
@@ -214,7 +215,7 @@ final class RouteCache {
                 replicas.put(name, addresses);
             }
         }
-        replicas.forEach(onReplicas);
+        replicas.forEach(onReplicasDiscovered);
         return new TopicRoute(topic, queues, List.copyOf(replicas.keySet()));
     }
 }

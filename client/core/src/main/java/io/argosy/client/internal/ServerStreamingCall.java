@@ -64,7 +64,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
                     link.isClosed() ? Kind.CLOSED : Kind.NOT_REACHABLE,
                     0,
                     description + " failed: no server of group " + group + " is known");
-            link.schedule(0, () -> reply.failed(failure));
+            link.schedule(0, () -> reply.onFailure(failure));
             return Optional.empty();
         }
         var spec = new Spec<>(server.get(), method, link.deadlineOptions(timeout), signer);
@@ -99,8 +99,8 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
         if (!cancelled) {
             link.invalidateLeader(target, server);
         }
-        CallFailure failure = link.notReachable(server, status);
-        callback.failed(new CallFailure(
+        CallFailure failure = link.unreachableFailure(server, status);
+        callback.onFailure(new CallFailure(
                 cancelled ? Kind.CLOSED : failure.kind(), 0, description + " failed: " + failure.getMessage()));
     }
 }

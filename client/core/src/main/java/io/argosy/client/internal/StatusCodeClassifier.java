@@ -33,7 +33,7 @@ public final class StatusCodeClassifier {
         };
     }
 
-    public static CallFailure failure(Status status, String what) {
+    public static CallFailure toCallFailure(Status status, String what) {
         CallFailure.Kind kind = isUnknownOutcome(status.getCode())
                 ? CallFailure.Kind.UNKNOWN_OUTCOME
                 : isRetryable(status.getCode()) ? CallFailure.Kind.BUSY : CallFailure.Kind.REFUSED;

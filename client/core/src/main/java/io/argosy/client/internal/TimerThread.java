@@ -15,7 +15,7 @@ final class TimerThread implements ClientScheduler {
     private static final Logger log = LoggerFactory.getLogger(TimerThread.class);
 
     private final ScheduledThreadPoolExecutor timer;
-    private final Set<Runnable> periodicCancels = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> periodicTaskCancellers = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
 
@@ -32,7 +32,7 @@ final class TimerThread implements ClientScheduler {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The future is not needed: each task logs its own failure.
     public void schedule(long delayNanos, Runnable task) {
-        timer.schedule(loggingFailures(task), delayNanos, TimeUnit.NANOSECONDS);
+        timer.schedule(withFailureLogging(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -41,17 +41,17 @@ final class TimerThread implements ClientScheduler {
             return () -> {};
         }
         var scheduled =
-                timer.scheduleAtFixedRate(loggingFailures(task), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
+                timer.scheduleAtFixedRate(withFailureLogging(task), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
         Runnable cancel = () -> scheduled.cancel(false);
-        periodicCancels.add(cancel);
+        periodicTaskCancellers.add(cancel);
         return () -> {
             cancel.run();
-            periodicCancels.remove(cancel);
+            periodicTaskCancellers.remove(cancel);
         };
     }
 
     /** An uncaught exception would go unnoticed, and would cancel all further runs of a periodic task. */
-    private static Runnable loggingFailures(Runnable task) {
+    private static Runnable withFailureLogging(Runnable task) {
         return () -> {
             try {
                 task.run();
@@ -64,7 +64,7 @@ final class TimerThread implements ClientScheduler {
     @Override
     public void stop() {
         stopped = true;
-        periodicCancels.forEach(Runnable::run);
+        periodicTaskCancellers.forEach(Runnable::run);
         timer.setKeepAliveTime(1, TimeUnit.SECONDS);
         timer.allowCoreThreadTimeOut(true);
     }

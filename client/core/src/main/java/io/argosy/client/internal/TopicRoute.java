@@ -5,13 +5,13 @@ import java.util.List;
 /**
  * The route of a topic: its queues, in the cluster's fixed order.
  *
- * @param groups the names of the broker groups that host the topic's queues
+ * @param brokerGroups the names of the broker groups that host the topic's queues
  */
-public record TopicRoute(String topic, List<RouteQueue> queues, List<String> groups) {
+public record TopicRoute(String topic, List<RouteQueue> queues, List<String> brokerGroups) {
 
     public TopicRoute {
         queues = List.copyOf(queues);
-        groups = List.copyOf(groups);
+        brokerGroups = List.copyOf(brokerGroups);
     }
 
     public List<RouteQueue> writableQueues() {

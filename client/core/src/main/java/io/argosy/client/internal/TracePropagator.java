@@ -14,7 +14,7 @@ public interface TracePropagator {
     TracePropagator INSTANCE = find();
 
     /** Returns the properties that carry the current trace context, or an empty map outside a trace. */
-    Map<String, String> current();
+    Map<String, String> currentTraceHeaders();
 
     /**
      * Runs the work within the trace context that a message carries.
@@ -36,7 +36,7 @@ public interface TracePropagator {
     final class NoOpPropagator implements TracePropagator {
 
         @Override
-        public Map<String, String> current() {
+        public Map<String, String> currentTraceHeaders() {
             return Map.of();
         }
 

@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 final class UnresponsiveLeaderDetector {
 
     private static final long UNRESPONSIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** The interval between checks for an unresponsive leader when the only RPCs in flight are long polls. */
-    private static final long LONG_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long LONG_POLL_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** An RPC in flight, which is canceled if its server is unresponsive and no longer the leader. */
     static final class WatchedCall {
@@ -66,7 +66,7 @@ final class UnresponsiveLeaderDetector {
 
     /** A long poll is canceled if the leader changes, but its lack of a response never triggers a leader lookup. */
     WatchedCall watchLongPoll(String group, HostPort server, Runnable abandon) {
-        return watch(new WatchedCall(group, server, link.nanoTime(), true, abandon), LONG_CHECK_NANOS);
+        return watch(new WatchedCall(group, server, link.nanoTime(), true, abandon), LONG_POLL_CHECK_INTERVAL_NANOS);
     }
 
     private WatchedCall watch(WatchedCall call, long nanos) {
@@ -98,7 +98,9 @@ final class UnresponsiveLeaderDetector {
         synchronized (this) {
             return watchedCalls.isEmpty()
                     ? RecurringCheck.NEVER
-                    : watchedCalls.stream().allMatch(call -> call.longPoll) ? LONG_CHECK_NANOS : CHECK_NANOS;
+                    : watchedCalls.stream().allMatch(call -> call.longPoll)
+                            ? LONG_POLL_CHECK_INTERVAL_NANOS
+                            : CHECK_INTERVAL_NANOS;
         }
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class ErrorExplanationsTest {
 
     private static String explanationOf(String problem) {
-        return ErrorExplanations.explainTransport(
+        return ErrorExplanations.explainTransportError(
                 HostPort.parse("broker-1:8081"), Status.UNAVAILABLE.withCause(new SSLException(problem)), true, true);
     }
 
@@ -29,7 +29,7 @@ class ErrorExplanationsTest {
     void localExceptionIsNotDescribedAsAFailedConnection() {
         Status status = Status.INTERNAL.withCause(new GrpcCall.LocalFailure(new NoSuchMethodError("parse")));
 
-        assertThat(ErrorExplanations.explainTransport(HostPort.parse("broker-1"), status, false, true))
+        assertThat(ErrorExplanations.explainTransportError(HostPort.parse("broker-1"), status, false, true))
                 .startsWith("an error in this client")
                 .endsWith("NoSuchMethodError: parse");
     }

@@ -23,7 +23,7 @@ final class GrpcCallTest {
     private final SimulatedLink simulation = new SimulatedLink();
     private final List<String> events = new ArrayList<>();
 
-    private GrpcCall<TelemetryCommand, TelemetryCommand> call() {
+    private GrpcCall<TelemetryCommand, TelemetryCommand> newCall() {
         return new GrpcCall<>(
                 simulation.link,
                 new GrpcCall.Spec<>(
@@ -50,7 +50,7 @@ final class GrpcCallTest {
 
     @Test
     void responsesArriveBeforeTheClose() {
-        GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
+        GrpcCall<TelemetryCommand, TelemetryCommand> call = newCall();
         call.start(1);
         call.send(HELLO);
         call.send(HELLO);
@@ -70,7 +70,7 @@ final class GrpcCallTest {
     void closeDuringAMethodCallIsReportedAfterThatCall() {
         simulation.network.faults(new Faults(1, 0, 0, 0, 0, 0, 0));
 
-        call().sendOnce(HELLO);
+        newCall().sendOnce(HELLO);
 
         assertThat(events).isEmpty();
         advanceTime();
@@ -79,7 +79,7 @@ final class GrpcCallTest {
 
     @Test
     void exceptionFromGrpcEndsTheCall() {
-        GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
+        GrpcCall<TelemetryCommand, TelemetryCommand> call = newCall();
         call.start(1);
         simulation.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
 
@@ -95,7 +95,7 @@ final class GrpcCallTest {
     @Test
     void finishedCallIgnoresFurtherOperations() {
         simulation.network.faults(new Faults(0, 0, 0, 0, 1, 0, 0));
-        GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
+        GrpcCall<TelemetryCommand, TelemetryCommand> call = newCall();
         call.start(1);
         call.cancel(Status.CANCELLED.withDescription("left"));
 

@@ -30,7 +30,7 @@ final class ProduceStreamsTest {
                     }
 
                     @Override
-                    public void failed(CallFailure failure) {
+                    public void onFailure(CallFailure failure) {
                         events.add(queue + " " + failure.kind() + " " + failure.getMessage());
                     }
                 });

@@ -21,8 +21,8 @@ final class SimulatedLink {
 
     SimulatedLink() {
         SimulatedCluster cluster = new SimulatedCluster(network);
-        group = cluster.group("g1", 1);
-        cluster.topic("t", 2);
+        group = cluster.createBrokerGroup("g1", 1);
+        cluster.createTopic("t", 2);
         ClientSettings settings = new ClientSettings(
                 List.of(server()),
                 "",

@@ -15,7 +15,7 @@ final class Deliveries {
     /** Shorter than brokers allow, so that a short run sees messages come again. */
     private static final long INVISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
-    record Delivery(int queueId, Stored message, String handle) {}
+    record Delivery(int queueId, Stored message, String receiptHandle) {}
 
     private final StoredLog log;
     private final VirtualTime time;
@@ -26,7 +26,7 @@ final class Deliveries {
     private final Set<String> ackedKeys = new HashSet<>();
 
     /** The number of deliveries of each message. A handle is valid only for the latest one. */
-    private final Map<String, Integer> attempts = new HashMap<>();
+    private final Map<String, Integer> attemptsByMessageKey = new HashMap<>();
 
     long renewableLeaseNanos = INVISIBLE_NANOS;
 
@@ -36,7 +36,7 @@ final class Deliveries {
     }
 
     List<Delivery> leaseMessages(String consumers, String topic, int queueId, int countMax, boolean renewable) {
-        List<Stored> queue = log.queue(topic, queueId);
+        List<Stored> queue = log.queueMessages(topic, queueId);
         String prefix = consumers + "/" + topic + "/" + queueId + "/";
         int first = firstUnackedOffsets.getOrDefault(prefix, 0);
         while (first < queue.size() && ackedKeys.contains(prefix + first)) {
@@ -48,27 +48,28 @@ final class Deliveries {
             String key = prefix + offset;
             if (!ackedKeys.contains(key) && hiddenUntilNanos.getOrDefault(key, 0L) <= time.nanoTime()) {
                 hiddenUntilNanos.put(key, time.nanoTime() + (renewable ? renewableLeaseNanos : INVISIBLE_NANOS));
-                taken.add(new Delivery(queueId, queue.get(offset), key + "#" + attempts.merge(key, 1, Integer::sum)));
+                taken.add(new Delivery(
+                        queueId, queue.get(offset), key + "#" + attemptsByMessageKey.merge(key, 1, Integer::sum)));
             }
         }
         return taken;
     }
 
     void acknowledge(String handle) {
-        ackedKeys.add(key(handle));
+        ackedKeys.add(messageKeyOf(handle));
     }
 
     /** Returns false if the lease has ended. */
-    boolean renew(String handle) {
-        String key = key(handle);
-        boolean valid = !ackedKeys.contains(key) && handle.equals(key + "#" + attempts.get(key));
+    boolean renewLease(String handle) {
+        String key = messageKeyOf(handle);
+        boolean valid = !ackedKeys.contains(key) && handle.equals(key + "#" + attemptsByMessageKey.get(key));
         if (valid) {
             hiddenUntilNanos.put(key, time.nanoTime() + renewableLeaseNanos);
         }
         return valid;
     }
 
-    private static String key(String handle) {
+    private static String messageKeyOf(String handle) {
         return handle.substring(0, handle.lastIndexOf('#'));
     }
 }

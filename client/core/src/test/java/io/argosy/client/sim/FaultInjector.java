@@ -22,7 +22,7 @@ public final class FaultInjector {
             host.start();
             host.thaw();
         }
-        group.elect();
+        group.electLeader();
     }
 
     private static void injectFault(SimulatedGroup group, RandomGenerator random) {
@@ -34,7 +34,7 @@ public final class FaultInjector {
             case 4 -> host.kill();
             case 5 -> host.start();
             case 6 -> group.network().disconnect(host);
-            default -> group.elect();
+            default -> group.electLeader();
         }
     }
 }

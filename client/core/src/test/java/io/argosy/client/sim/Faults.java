@@ -7,21 +7,21 @@ import java.util.random.RandomGenerator;
  * faults at once hide, few show.
  *
  * @param inlineCloseRate a call ends before the method that caused it has returned
- * @param throwsOnSend gRPC throws when a message is given to it; the message may have left all the same
- * @param closeRate a call ends by itself
+ * @param sendExceptionRate gRPC throws when a message is given to it; the message may have left all the same
+ * @param callCloseRate a call ends by itself
  * @param hangRate nothing comes or goes on a call any more, and neither side is told
  * @param lateCancelRate the end of a cancelled call is told up to seconds later
- * @param busyRate a server refuses for a moment
- * @param unknownRate a batch is answered with "perhaps"
+ * @param busyResponseRate a server refuses for a moment
+ * @param unknownOutcomeRate a batch is answered with "perhaps"
  */
 public record Faults(
         double inlineCloseRate,
-        double throwsOnSend,
-        double closeRate,
+        double sendExceptionRate,
+        double callCloseRate,
         double hangRate,
         double lateCancelRate,
-        double busyRate,
-        double unknownRate) {
+        double busyResponseRate,
+        double unknownOutcomeRate) {
 
     public static final Faults NONE = new Faults(0, 0, 0, 0, 0, 0, 0);
 

@@ -23,7 +23,7 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     private final int id;
     private final SimulatedHost host;
     private final Outgoing<ProduceResponse> responses;
-    private int inFlight;
+    private int inFlightRequests;
     private boolean finished;
 
     ProduceService(SimulatedGroup group, int id, SimulatedHost host, Outgoing<ProduceResponse> responses) {
@@ -34,14 +34,14 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     }
 
     @Override
-    public void message(InboundProduceRequest request) {
-        inFlight++;
+    public void onMessage(InboundProduceRequest request) {
+        inFlightRequests++;
         group.largestRequestBytes = Math.max(group.largestRequestBytes, request.bytes().length);
         accept(request, LEADER_WAIT_MILLIS);
     }
 
     private void accept(InboundProduceRequest request, double holdMillis) {
-        if (group.leaderFor(id).isEmpty() && holdMillis > 0) {
+        if (group.leaderKnownTo(id).isEmpty() && holdMillis > 0) {
             host.runAfter(50, () -> accept(request, holdMillis - 50));
         } else {
             // Until a majority has it.
@@ -57,24 +57,24 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
                     .build());
         }
         responses.send(ProduceResponse.newBuilder().addAllOutcomes(outcomes).build());
-        inFlight--;
+        inFlightRequests--;
         closeIfDone();
     }
 
     private ProduceOutcome.Builder process(InboundProduceRequest request, InboundProduceRequest.BatchRange batch) {
-        Optional<Code> chosen = group.nextCode();
+        Optional<Code> chosen = group.nextScriptedSendCode();
         if (chosen.isPresent()) {
             return rejection(chosen.get());
         }
         SimulatedNetwork network = group.network();
-        if (network.withProbability(network.faults().busyRate())) {
+        if (network.withProbability(network.faults().busyResponseRate())) {
             return rejection(Code.TOO_MANY_REQUESTS);
         }
         if (!group.considersItselfLeader(id)) {
             return rejection(Code.HA_NOT_AVAILABLE);
         }
         boolean unknown =
-                !group.isLeader(id) || network.withProbability(network.faults().unknownRate());
+                !group.isLeader(id) || network.withProbability(network.faults().unknownOutcomeRate());
         // One that was deposed on the way cannot know whether its last entries are kept.
         if (unknown && network.random.nextBoolean()) {
             return rejection(Code.PROXY_TIMEOUT);
@@ -104,7 +104,7 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
         return ProduceOutcome.newBuilder()
                 .setCode(code.getNumber())
                 .setMessage(code.name())
-                .setLeader(group.leaderFor(id)
+                .setLeader(group.leaderKnownTo(id)
                         .map(leader -> leader.address.toString())
                         .orElse(""));
     }
@@ -116,7 +116,7 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     }
 
     private void closeIfDone() {
-        if (finished && inFlight == 0) {
+        if (finished && inFlightRequests == 0) {
             responses.close(Status.OK);
         }
     }

@@ -72,7 +72,7 @@ final class ReadServices {
             RenewLeasesResponse.Builder response =
                     RenewLeasesResponse.newBuilder().setStatus(Statuses.OK);
             for (int i = 0; i < request.getReceiptHandlesCount(); i++) {
-                if (!group.deliveries.renew(request.getReceiptHandles(i))) {
+                if (!group.deliveries.renewLease(request.getReceiptHandles(i))) {
                     response.addEnded(i);
                 }
             }
@@ -110,8 +110,8 @@ final class ReadServices {
         }
 
         @Override
-        public void message(FetchRequest request) {
-            List<Stored> queue = group.log.queue(request.getTopic(), request.getQueueId());
+        public void onMessage(FetchRequest request) {
+            List<Stored> queue = group.log.queueMessages(request.getTopic(), request.getQueueId());
             runWhenReady(
                     () -> queue.size() > request.getOffset(),
                     request.getWaitMillis(),
@@ -123,10 +123,10 @@ final class ReadServices {
             long next = request.getOffset();
             while (next < queue.size() && response.getRunsCount() < 5) {
                 Stored first = queue.get((int) next);
-                int count = first.batch().count() - first.ordinal();
+                int count = first.batch().count() - first.indexInBatch();
                 response.addRuns(Run.newBuilder()
                         .setBaseOffset(next)
-                        .setFirstOrdinal(first.ordinal())
+                        .setFirstOrdinal(first.indexInBatch())
                         .setCount(count)
                         .setTimestampMillis(1)
                         .setPayload(ByteString.copyFrom(first.batch().bytes())));
@@ -146,10 +146,10 @@ final class ReadServices {
         }
 
         @Override
-        public void message(PullMessageRequest request) {
+        public void onMessage(PullMessageRequest request) {
             String topic = request.getMessageQueue().getTopic().getName();
             int queueId = request.getMessageQueue().getId();
-            List<Stored> queue = group.log.queue(topic, queueId);
+            List<Stored> queue = group.log.queueMessages(topic, queueId);
             double wait = ProtoTimes.toJava(request.getLongPollingTimeout()).toMillis();
             runWhenReady(() -> queue.size() > request.getOffset(), wait, () -> {
                 int from = (int) request.getOffset();
@@ -177,7 +177,7 @@ final class ReadServices {
         }
 
         @Override
-        public void message(ReceiveMessageRequest request) {
+        public void onMessage(ReceiveMessageRequest request) {
             String topic = request.getMessageQueue().getTopic().getName();
             String consumers = request.getGroup().getName();
             List<Deliveries.Delivery> taken = new ArrayList<>();
@@ -215,7 +215,7 @@ final class ReadServices {
                             responses.send(ReceiveMessageResponse.newBuilder()
                                     .setMessage(message.toBuilder()
                                             .setSystemProperties(message.getSystemProperties().toBuilder()
-                                                    .setReceiptHandle(delivery.handle())))
+                                                    .setReceiptHandle(delivery.receiptHandle())))
                                     .build());
                         }
                         responses.send(ReceiveMessageResponse.newBuilder()

@@ -23,12 +23,12 @@ public final class SendLog {
 
     private final VirtualTime time;
     private final List<Message> storedMessages = new ArrayList<>();
-    private final Map<String, Long> storedNanos = new HashMap<>();
+    private final Map<String, Long> storeNanosByMessageId = new HashMap<>();
 
-    private final Map<String, Long> newestBatches = new HashMap<>();
-    private final Map<String, Code> outcomes = new HashMap<>();
+    private final Map<String, Long> lastSequenceByProducer = new HashMap<>();
+    private final Map<String, Code> lastOutcomeByProducer = new HashMap<>();
     private int fifoQueueCount;
-    private int storedInBatches;
+    private int batchedMessageCount;
 
     SendLog(VirtualTime time) {
         this.time = time;
@@ -49,8 +49,8 @@ public final class SendLog {
         return fifoQueueCount;
     }
 
-    public int storedInBatches() {
-        return storedInBatches;
+    public int batchedMessageCount() {
+        return batchedMessageCount;
     }
 
     /** As a broker does: it looks for a repetition first. */
@@ -58,23 +58,25 @@ public final class SendLog {
         if (fifoQueueCount == 0) {
             throw new AssertionError("an older server got a batch with message groups");
         }
-        String producer = batch.producer() + "/" + batch.queueId();
-        long newest = newestBatches.getOrDefault(producer, 0L);
+        String producer = batch.producerId() + "/" + batch.queueId();
+        long newest = lastSequenceByProducer.getOrDefault(producer, 0L);
         if (batch.sequence() <= newest) {
-            return batch.sequence() == newest ? outcomes.getOrDefault(producer, Code.OK) : Code.ILLEGAL_MESSAGE_ID;
+            return batch.sequence() == newest
+                    ? lastOutcomeByProducer.getOrDefault(producer, Code.OK)
+                    : Code.ILLEGAL_MESSAGE_ID;
         }
-        newestBatches.put(producer, batch.sequence());
+        lastSequenceByProducer.put(producer, batch.sequence());
         List<Message> messages = messages(batch);
         for (Message message : messages) {
             int hash = BytesHash.ofTag(message.getSystemProperties().getMessageGroup());
             if (MessageGroupPartitioner.queueOf(hash, fifoQueueCount) != batch.queueId()) {
-                outcomes.put(producer, Code.ILLEGAL_MESSAGE_GROUP);
+                lastOutcomeByProducer.put(producer, Code.ILLEGAL_MESSAGE_GROUP);
                 return Code.ILLEGAL_MESSAGE_GROUP;
             }
         }
-        outcomes.remove(producer);
+        lastOutcomeByProducer.remove(producer);
         storedMessages.addAll(messages);
-        storedInBatches += messages.size();
+        batchedMessageCount += messages.size();
         return Code.OK;
     }
 
@@ -84,10 +86,10 @@ public final class SendLog {
         for (CompactBatchCursor at = batch.cursor(); at.next(); ) {
             try {
                 messages.add(Message.newBuilder()
-                        .setSystemProperties(
-                                SystemProperties.parseFrom(batch.bytes().slice(at.systemPosition(), at.systemLength()))
-                                        .toBuilder()
-                                        .setMessageId(batch.messageId(at.ordinal())))
+                        .setSystemProperties(SystemProperties.parseFrom(
+                                        batch.bytes().slice(at.systemPropertiesPosition(), at.systemPropertiesLength()))
+                                .toBuilder()
+                                .setMessageId(batch.messageId(at.ordinal())))
                         .setBody(ByteString.copyFrom(bodies.slice(at.bodyPosition(), at.bodyLength())))
                         .build());
             } catch (InvalidProtocolBufferException e) {
@@ -100,9 +102,9 @@ public final class SendLog {
     /** Repetitions are known for a minute. */
     void store(Message message) {
         String id = message.getSystemProperties().getMessageId();
-        Long known = storedNanos.get(id);
+        Long known = storeNanosByMessageId.get(id);
         if (known == null || time.nanoTime() - known > DEDUP_WINDOW_NANOS) {
-            storedNanos.put(id, time.nanoTime());
+            storeNanosByMessageId.put(id, time.nanoTime());
             storedMessages.add(message);
         }
     }

@@ -35,7 +35,7 @@ final class SendService implements Incoming<SendMessageRequest> {
     }
 
     @Override
-    public void message(SendMessageRequest request) {
+    public void onMessage(SendMessageRequest request) {
         accept(request, LEADER_WAIT_MILLIS);
     }
 
@@ -45,7 +45,7 @@ final class SendService implements Incoming<SendMessageRequest> {
     }
 
     private void accept(SendMessageRequest request, double holdMillis) {
-        if (group.leaderFor(id).isEmpty() && holdMillis > 0) {
+        if (group.leaderKnownTo(id).isEmpty() && holdMillis > 0) {
             host.runAfter(50, () -> accept(request, holdMillis - 50));
         } else {
             // Until a majority has it.
@@ -57,7 +57,7 @@ final class SendService implements Incoming<SendMessageRequest> {
         if (finished) {
             return;
         }
-        Optional<Code> chosen = group.nextCode();
+        Optional<Code> chosen = group.nextScriptedSendCode();
         if (chosen.isPresent()) {
             respond(SendMessageResponse.newBuilder().setStatus(Statuses.of(chosen.get())));
             return;
@@ -68,7 +68,7 @@ final class SendService implements Incoming<SendMessageRequest> {
             return;
         }
         boolean unknown =
-                !group.isLeader(id) || network.withProbability(network.faults().unknownRate());
+                !group.isLeader(id) || network.withProbability(network.faults().unknownOutcomeRate());
         // One that was deposed on the way cannot know whether its last entries are kept.
         if (!unknown || network.random.nextBoolean()) {
             SendMessageResponse.Builder outcome = store(request);
@@ -85,7 +85,7 @@ final class SendService implements Incoming<SendMessageRequest> {
         boolean[] busy = new boolean[QUEUES];
         int busyQueues = 0;
         for (int queue = 0; queue < QUEUES; queue++) {
-            busy[queue] = network.withProbability(network.faults().busyRate());
+            busy[queue] = network.withProbability(network.faults().busyResponseRate());
             busyQueues += busy[queue] ? 1 : 0;
         }
         SendMessageResponse.Builder response = SendMessageResponse.newBuilder()
@@ -107,7 +107,7 @@ final class SendService implements Incoming<SendMessageRequest> {
                     .addVarint(group.sendLog.fifoQueueCount())
                     .build();
             response.setUnknownFields(UnknownFieldSet.newBuilder()
-                    .addField(MessageGroupPartitioner.FIELD_NUMBER, told)
+                    .addField(MessageGroupPartitioner.QUEUE_COUNT_FIELD_NUMBER, told)
                     .build());
         }
         return response;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
 
-    private static final double LATE_MILLIS = 5_000;
+    private static final double CLOSE_DELAY_MAX_MILLIS = 5_000;
 
     private final SimulatedChannel channel;
     private final SimulatedNetwork network;
@@ -99,9 +99,9 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         if (ended || maybeCloseInline()) {
             return;
         }
-        boolean fails = network.withProbability(network.faults().throwsOnSend());
+        boolean fails = network.withProbability(network.faults().sendExceptionRate());
         if (!fails || network.random.nextBoolean()) {
-            byte[] bytes = bytes(message);
+            byte[] bytes = serialize(message);
             sendToServer(() -> receiver.ifPresent(server -> server.message(bytes)));
         }
         if (fails) {
@@ -110,7 +110,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         if (network.withProbability(network.faults().hangRate())) {
             hangs = true;
         }
-        if (network.withProbability(network.faults().closeRate())) {
+        if (network.withProbability(network.faults().callCloseRate())) {
             network.time.scheduleMillis(network.random.nextDouble() * 20, () -> closeCall(randomStatus()));
         }
     }
@@ -135,7 +135,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         }
         Status status = Status.CANCELLED.withDescription(message).withCause(cause);
         if (network.withProbability(network.faults().lateCancelRate())) {
-            network.time.scheduleMillis(network.random.nextDouble() * LATE_MILLIS, () -> closeCall(status));
+            network.time.scheduleMillis(network.random.nextDouble() * CLOSE_DELAY_MAX_MILLIS, () -> closeCall(status));
         } else if (network.random.nextBoolean()) {
             closeCall(status);
         } else {
@@ -167,7 +167,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         };
     }
 
-    private byte[] bytes(Q message) {
+    private byte[] serialize(Q message) {
         try (var stream = method.streamRequest(message)) {
             return stream.readAllBytes();
         } catch (IOException e) {
@@ -271,18 +271,18 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
 
     /** The server's side of it. */
     private final class Receiver<S, A> implements Outgoing<A> {
-        private final MethodHandler<S, A> served;
+        private final MethodHandler<S, A> methodHandler;
         private final Incoming<S> service;
         private boolean closed;
 
-        Receiver(MethodHandler<S, A> served) {
-            this.served = served;
-            this.service = served.service().startCall(this);
+        Receiver(MethodHandler<S, A> methodHandler) {
+            this.methodHandler = methodHandler;
+            this.service = methodHandler.service().startCall(this);
         }
 
         void message(byte[] bytes) {
             if (!closed) {
-                service.message(served.method().parseRequest(new ByteArrayInputStream(bytes)));
+                service.onMessage(methodHandler.method().parseRequest(new ByteArrayInputStream(bytes)));
             }
         }
 
@@ -303,7 +303,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         @Override
         public void send(A response) {
             if (!closed) {
-                try (var stream = served.method().streamResponse(response)) {
+                try (var stream = methodHandler.method().streamResponse(response)) {
                     byte[] bytes = stream.readAllBytes();
                     sendToClient(() -> {
                         responses.add(bytes);

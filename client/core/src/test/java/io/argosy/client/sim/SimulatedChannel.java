@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 final class SimulatedChannel extends ManagedChannel {
 
     /** As long as the client's keep-alive takes to notice. */
-    private static final double SILENCE_MAX_MILLIS = 13_000;
+    private static final double KEEP_ALIVE_TIMEOUT_MILLIS = 13_000;
 
     private final SimulatedHost host;
     private final SimulatedNetwork network;
     private final List<SimulatedCall<?, ?>> openCalls = new ArrayList<>();
-    private final List<Runnable> watchers = new ArrayList<>();
+    private final List<Runnable> stateChangeCallbacks = new ArrayList<>();
     private ConnectivityState state = ConnectivityState.IDLE;
 
     SimulatedChannel(SimulatedHost host, SimulatedNetwork network) {
@@ -51,21 +51,21 @@ final class SimulatedChannel extends ManagedChannel {
         setState(ConnectivityState.CONNECTING);
         network.time.scheduleMillis(network.latencyMillis(), () -> {
             if (host.isDown()) {
-                refuse();
+                refuseConnection();
             } else {
-                host.run(this::accept); // A frozen server says nothing yet.
+                host.run(this::acceptConnection); // A frozen server says nothing yet.
             }
         });
     }
 
-    private void refuse() {
+    private void refuseConnection() {
         if (state == ConnectivityState.CONNECTING) {
             setState(ConnectivityState.TRANSIENT_FAILURE);
             closeCalls(refusedStatus());
         }
     }
 
-    private void accept() {
+    private void acceptConnection() {
         if (state == ConnectivityState.CONNECTING) {
             setState(ConnectivityState.READY);
             List.copyOf(openCalls).forEach(SimulatedCall::connected);
@@ -74,9 +74,9 @@ final class SimulatedChannel extends ManagedChannel {
     }
 
     private void checkKeepAlive() {
-        network.time.scheduleMillis(SILENCE_MAX_MILLIS / 2, () -> {
+        network.time.scheduleMillis(KEEP_ALIVE_TIMEOUT_MILLIS / 2, () -> {
             if (state == ConnectivityState.READY && host.isFrozen()) {
-                network.time.scheduleMillis(SILENCE_MAX_MILLIS / 2, () -> {
+                network.time.scheduleMillis(KEEP_ALIVE_TIMEOUT_MILLIS / 2, () -> {
                     if (state == ConnectivityState.READY && host.isFrozen()) {
                         onConnectionLost(
                                 Status.UNAVAILABLE.withDescription("Keepalive failed. The connection is likely gone"));
@@ -110,8 +110,8 @@ final class SimulatedChannel extends ManagedChannel {
     private void setState(ConnectivityState next) {
         if (state != next) {
             state = next;
-            List<Runnable> told = List.copyOf(watchers);
-            watchers.clear();
+            List<Runnable> told = List.copyOf(stateChangeCallbacks);
+            stateChangeCallbacks.clear();
             told.forEach(Runnable::run);
         }
     }
@@ -121,7 +121,7 @@ final class SimulatedChannel extends ManagedChannel {
         if (state != source) {
             network.time.scheduleMillis(0, callback);
         } else {
-            watchers.add(callback);
+            stateChangeCallbacks.add(callback);
         }
     }
 

@@ -23,7 +23,7 @@ public final class SimulatedCluster {
     final SimulatedNetwork network;
     private final List<SimulatedGroup> groups = new ArrayList<>();
     /** Number of queues in each group, by topic. */
-    private final Map<String, Integer> topics = new LinkedHashMap<>();
+    private final Map<String, Integer> queueCountsByTopic = new LinkedHashMap<>();
 
     private List<SimulatedGroup> drainingGroups = List.of();
 
@@ -31,7 +31,7 @@ public final class SimulatedCluster {
         this.network = network;
     }
 
-    public SimulatedGroup group(String name, int replicas) {
+    public SimulatedGroup createBrokerGroup(String name, int replicas) {
         List<SimulatedHost> hosts = new ArrayList<>();
         for (int id = 1; id <= replicas; id++) {
             hosts.add(network.host(new HostPort(name + "-" + id, 8081)));
@@ -41,12 +41,12 @@ public final class SimulatedCluster {
         return group;
     }
 
-    public void topic(String name, int queuesPerGroup) {
-        topics.put(name, queuesPerGroup);
+    public void createTopic(String name, int queuesPerGroup) {
+        queueCountsByTopic.put(name, queuesPerGroup);
     }
 
     public void deleteTopic(String name) {
-        topics.remove(name);
+        queueCountsByTopic.remove(name);
     }
 
     /** Routes no longer have it. */
@@ -68,8 +68,8 @@ public final class SimulatedCluster {
         return groups;
     }
 
-    QueryRouteResponse route(QueryRouteRequest request) {
-        Integer queues = topics.get(request.getTopic().getName());
+    QueryRouteResponse queryRoute(QueryRouteRequest request) {
+        Integer queues = queueCountsByTopic.get(request.getTopic().getName());
         if (queues == null) {
             return QueryRouteResponse.newBuilder()
                     .setStatus(Statuses.of(Code.TOPIC_NOT_FOUND))

@@ -28,7 +28,7 @@ import java.util.Optional;
  */
 public final class SimulatedGroup {
 
-    private final Deque<Code> nextCodes = new ArrayDeque<>();
+    private final Deque<Code> scriptedSendCodes = new ArrayDeque<>();
     private final String name;
     private final List<SimulatedHost> hosts;
     private final SimulatedCluster cluster;
@@ -85,7 +85,7 @@ public final class SimulatedGroup {
     /** The messages that came by SendMessage; consumers cannot read them. */
     /** The next sends get these codes, one each, and store nothing. */
     public void answerSendsWith(Code... codes) {
-        nextCodes.addAll(List.of(codes));
+        scriptedSendCodes.addAll(List.of(codes));
     }
 
     /** Whatever routes say, batches for other queues are refused. */
@@ -100,7 +100,7 @@ public final class SimulatedGroup {
 
     /** Grants 30-second leases to consumers that renew them. By default the replicas lack that call. */
     public void serveLeaseRenewals() {
-        deliveries.renewableLeaseNanos = LeaseRenewalTerms.LEASE.toNanos();
+        deliveries.renewableLeaseNanos = LeaseRenewalTerms.LEASE_DURATION.toNanos();
         hosts.forEach(host -> new ReadServices(this, host).serveRenewals());
     }
 
@@ -123,8 +123,8 @@ public final class SimulatedGroup {
         return renewalRequests;
     }
 
-    Optional<Code> nextCode() {
-        return lacksTopics ? Optional.of(Code.TOPIC_NOT_FOUND) : Optional.ofNullable(nextCodes.poll());
+    Optional<Code> nextScriptedSendCode() {
+        return lacksTopics ? Optional.of(Code.TOPIC_NOT_FOUND) : Optional.ofNullable(scriptedSendCodes.poll());
     }
 
     public SendLog sendLog() {
@@ -153,7 +153,7 @@ public final class SimulatedGroup {
     }
 
     /** Elects one that can lead, if there is a majority. */
-    public void elect() {
+    public void electLeader() {
         List<Integer> able = new ArrayList<>();
         for (int id = 1; id <= hosts.size(); id++) {
             if (!hosts.get(id - 1).isDown() && !hosts.get(id - 1).isFrozen()) {
@@ -173,7 +173,7 @@ public final class SimulatedGroup {
     }
 
     /** As the replica knows it. */
-    Optional<SimulatedHost> leaderFor(int id) {
+    Optional<SimulatedHost> leaderKnownTo(int id) {
         int known = leaderViews.get(id - 1).leader;
         return known == 0 ? Optional.empty() : Optional.of(hosts.get(known - 1));
     }
@@ -183,8 +183,8 @@ public final class SimulatedGroup {
     }
 
     private void registerHandlers(int id, SimulatedHost host) {
-        host.serveUnary(MessagingServiceGrpc.getQueryRouteMethod(), cluster::route);
-        host.serveUnary(ClusterGrpc.getDescribeClusterMethod(), request -> describe(id));
+        host.serveUnary(MessagingServiceGrpc.getQueryRouteMethod(), cluster::queryRoute);
+        host.serveUnary(ClusterGrpc.getDescribeClusterMethod(), request -> describeCluster(id));
         host.serveUnary(
                 MessagingServiceGrpc.getHeartbeatMethod(),
                 request -> HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
@@ -205,20 +205,20 @@ public final class SimulatedGroup {
                 MessagingServiceGrpc.getSendMessageMethod(), responses -> new SendService(this, id, host, responses));
         host.serve(
                 ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> new ProduceService(this, id, host, responses));
-        host.serveUnary(CallsGrpc.getSendTogetherMethod(), this::sendTogether);
+        host.serveUnary(CallsGrpc.getSendTogetherMethod(), this::handleAtomicSend);
         new ReadServices(this, host).registerHandlers();
     }
 
     /** Confirms the messages without storing them. */
-    private SendTogetherResponse sendTogether(SendTogetherRequest request) {
+    private SendTogetherResponse handleAtomicSend(SendTogetherRequest request) {
         SendTogetherResponse.Builder response = SendTogetherResponse.newBuilder()
-                .setStatus(Statuses.of(nextCode().orElse(Code.OK)));
+                .setStatus(Statuses.of(nextScriptedSendCode().orElse(Code.OK)));
         request.getMessagesList().forEach(message -> response.addPlacesBuilder());
         return response.build();
     }
 
     /** A replica knows its own group. */
-    private DescribeClusterResponse describe(int id) {
+    private DescribeClusterResponse describeCluster(int id) {
         GroupView.Builder view = GroupView.newBuilder()
                 .setName(name)
                 .setGroupUuid(ByteString.copyFromUtf8(name))

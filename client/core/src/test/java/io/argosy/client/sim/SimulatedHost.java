@@ -28,7 +28,7 @@ public final class SimulatedHost {
 
     /** What a server hears of a call. */
     public interface Incoming<Q> {
-        void message(Q request);
+        void onMessage(Q request);
 
         /** The client sends no more. */
         default void onHalfClose() {}

@@ -15,31 +15,31 @@ public final class StoredLog {
 
     /**
      * @param batch as it came
-     * @param ordinal of the message there
+     * @param indexInBatch of the message there
      */
-    public record Stored(String messageId, String body, CompactBatch batch, int ordinal, long offset) {}
+    public record Stored(String messageId, String body, CompactBatch batch, int indexInBatch, long offset) {}
 
     /** Of all topics. Offsets stand for tickets. */
     public static final int TOPIC_ID = 7;
 
     private record LastBatch(long sequence, long baseOffset) {}
 
-    private final Map<String, List<Stored>> queues = new HashMap<>();
+    private final Map<String, List<Stored>> messagesByQueue = new HashMap<>();
     private final Map<String, LastBatch> lastBatchByProducer = new HashMap<>();
 
-    public List<Stored> queue(String topic, int queueId) {
-        return queues.computeIfAbsent(topic + "/" + queueId, name -> new ArrayList<>());
+    public List<Stored> queueMessages(String topic, int queueId) {
+        return messagesByQueue.computeIfAbsent(topic + "/" + queueId, name -> new ArrayList<>());
     }
 
     /** @return the offset of its first message; -1 if a newer batch of the producer was stored before */
     long store(String topic, ByteBuffer bytes) {
         CompactBatch batch = ((CompactBatch.CheckResult.Valid) CompactBatch.check(bytes)).batch();
-        String producer = batch.producer() + "/" + topic + "/" + batch.queueId();
+        String producer = batch.producerId() + "/" + topic + "/" + batch.queueId();
         LastBatch newest = lastBatchByProducer.get(producer);
         if (newest != null && batch.sequence() <= newest.sequence) {
             return batch.sequence() == newest.sequence ? newest.baseOffset : -1;
         }
-        List<Stored> queue = queue(topic, batch.queueId());
+        List<Stored> queue = queueMessages(topic, batch.queueId());
         long base = queue.size();
         lastBatchByProducer.put(producer, new LastBatch(batch.sequence(), base));
         ByteBuffer bodies = batch.decompressBodies().orElseThrow();

@@ -15,11 +15,11 @@ import java.util.function.BooleanSupplier;
  */
 public final class VirtualTime extends Deadline.Ticker implements ClientScheduler {
 
-    private record Event(long atNanos, long order, Runnable task) implements Comparable<Event> {
+    private record Event(long atNanos, long sequenceNumber, Runnable task) implements Comparable<Event> {
         @Override
         public int compareTo(Event other) {
             int byTime = Long.compare(atNanos, other.atNanos);
-            return byTime != 0 ? byTime : Long.compare(order, other.order);
+            return byTime != 0 ? byTime : Long.compare(sequenceNumber, other.sequenceNumber);
         }
     }
 

@@ -44,18 +44,18 @@ final class S3Store implements ObjectStore {
     private static final int NOT_IMPLEMENTED = 501;
 
     private final S3Location location;
-    private final String createOnlyName;
-    private final String createOnlyValue;
+    private final String createOnlyHeaderName;
+    private final String createOnlyHeaderValue;
     private final S3Client client;
-    private final Consumer<String> warnings;
+    private final Consumer<String> warningListener;
     private final AtomicBoolean versioningReported = new AtomicBoolean();
 
-    S3Store(S3Location location, StoreOptions options, Consumer<String> warnings) throws IOException {
-        this.warnings = warnings;
+    S3Store(S3Location location, StoreOptions options, Consumer<String> warningListener) throws IOException {
+        this.warningListener = warningListener;
         this.location = location;
         String[] header = options.s3CreateOnlyHeader().split(":", 2);
-        this.createOnlyName = header[0];
-        this.createOnlyValue = header[1].strip();
+        this.createOnlyHeaderName = header[0];
+        this.createOnlyHeaderValue = header[1].strip();
         try {
             this.client = newClient(options);
         } catch (SdkException e) {
@@ -70,7 +70,7 @@ final class S3Store implements ObjectStore {
                 .bucket(location.bucket())
                 .key(location.prefix() + key)
                 .contentMD5(md5Of(content))
-                .overrideConfiguration(override -> override.putHeader(createOnlyName, createOnlyValue))
+                .overrideConfiguration(override -> override.putHeader(createOnlyHeaderName, createOnlyHeaderValue))
                 .build();
         try {
             client.putObject(
@@ -84,10 +84,10 @@ final class S3Store implements ObjectStore {
                     || (statusOf(e) == CONFLICT && get(key, 0, 1).isPresent())) {
                 return false;
             }
-            IOException failure = failure("write", key, e);
+            IOException failure = toIoException("write", key, e);
             if (statusOf(e) == NOT_IMPLEMENTED || hasCode(e, "NotImplemented")) {
                 throw new IOException(
-                        failure.getMessage() + ". If the store lacks the header " + createOnlyName
+                        failure.getMessage() + ". If the store lacks the header " + createOnlyHeaderName
                                 + ", set backup.s3.createOnlyHeader, for example to 'x-oss-forbid-overwrite: true' for"
                                 + " Alibaba OSS or 'x-cos-forbid-overwrite: true' for Tencent COS",
                         e);
@@ -113,7 +113,7 @@ final class S3Store implements ObjectStore {
             if (isNoSuchKey(e)) {
                 return Optional.empty();
             }
-            throw failure("read", key, e);
+            throw toIoException("read", key, e);
         }
     }
 
@@ -138,7 +138,7 @@ final class S3Store implements ObjectStore {
             }
             return objects;
         } catch (SdkException e) {
-            throw failure("list", directory, e);
+            throw toIoException("list", directory, e);
         }
     }
 
@@ -152,7 +152,7 @@ final class S3Store implements ObjectStore {
                     .sorted()
                     .toList();
         } catch (SdkException e) {
-            throw failure("list", directory, e);
+            throw toIoException("list", directory, e);
         }
     }
 
@@ -162,13 +162,13 @@ final class S3Store implements ObjectStore {
             var response = client.deleteObject(
                     request -> request.bucket(location.bucket()).key(location.prefix() + key));
             if (Boolean.TRUE.equals(response.deleteMarker()) && !versioningReported.getAndSet(true)) {
-                warnings.accept(
+                warningListener.accept(
                         "the bucket of " + location + " has versioning, so expired backup objects stay in it"
                                 + " unless it has lifecycle rules for NoncurrentVersionExpiration and ExpiredObjectDeleteMarker");
             }
         } catch (SdkException e) {
             if (!isNoSuchKey(e)) {
-                throw failure("delete", key, e);
+                throw toIoException("delete", key, e);
             }
         }
     }
@@ -257,7 +257,7 @@ final class S3Store implements ObjectStore {
                 && code.equals(response.awsErrorDetails().errorCode());
     }
 
-    private IOException failure(String action, String key, SdkException cause) {
+    private IOException toIoException(String action, String key, SdkException cause) {
         String reason = String.valueOf(cause.getMessage());
         if (cause instanceof AwsServiceException response
                 && response.awsErrorDetails() != null

@@ -150,16 +150,16 @@ public final class S3ProxyServer implements AutoCloseable {
 
     private void awaitPort() throws IOException {
         await().atMost(Duration.ofSeconds(60))
-                .until(() ->
-                        !process.isAlive() || STARTED_LOG_LINE.matcher(log()).find());
-        Matcher listening = STARTED_LOG_LINE.matcher(log());
+                .until(() -> !process.isAlive()
+                        || STARTED_LOG_LINE.matcher(readLog()).find());
+        Matcher listening = STARTED_LOG_LINE.matcher(readLog());
         if (!listening.find()) {
-            throw new IOException("S3Proxy did not start:\n" + log());
+            throw new IOException("S3Proxy did not start:\n" + readLog());
         }
         port = Integer.parseInt(listening.group(1));
     }
 
-    private String log() throws IOException {
+    private String readLog() throws IOException {
         return Files.readString(directory.resolve("s3proxy.log"), StandardCharsets.ISO_8859_1);
     }
 

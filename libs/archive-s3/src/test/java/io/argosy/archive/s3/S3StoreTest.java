@@ -69,10 +69,10 @@ class S3StoreTest extends ObjectStoreContract {
 
     @Test
     void storeThatIgnoresTheCreateOnlyHeaderIsDetected() throws IOException {
-        new Archive(store, ArchiveKeys.NONE, "g1").writeProbe(new UUID(1, 1));
+        new Archive(store, ArchiveKeys.NONE, "g1").writeProbeObject(new UUID(1, 1));
 
         try (ObjectStore ignoring = open(server().endpoint(), "x-oss-forbid-overwrite: true", Duration.ofSeconds(60))) {
-            assertThatThrownBy(() -> new Archive(ignoring, ArchiveKeys.NONE, "g1").writeProbe(new UUID(1, 2)))
+            assertThatThrownBy(() -> new Archive(ignoring, ArchiveKeys.NONE, "g1").writeProbeObject(new UUID(1, 2)))
                     .hasMessageContaining("backup.s3.createOnlyHeader");
         }
     }

@@ -13,7 +13,7 @@ public final class ConfigHelpText {
             text.append("  --")
                     .append(key.name())
                     .append("=  ")
-                    .append(key.doc())
+                    .append(key.description())
                     .append('\n');
             text.append("      ").append(key.type().allowedValues());
             text.append(key.defaultText()

@@ -10,17 +10,21 @@ import java.util.regex.Pattern;
  *
  * @param name the dotted name with camelCase parts, such as {@code raft.electionMin}
  * @param defaultValue the default, or empty if the key is required
- * @param doc a one-line description, including the effect of values that are too small or too large
+ * @param description a one-line description, including the effect of values that are too small or too large
  * @param formerName the name in older versions, which is still accepted but not documented
  */
 public record ConfigKey<T>(
-        String name, ConfigValueType<T> type, Optional<T> defaultValue, String doc, Optional<String> formerName) {
+        String name,
+        ConfigValueType<T> type,
+        Optional<T> defaultValue,
+        String description,
+        Optional<String> formerName) {
 
-    private static final Pattern NAME = Pattern.compile("[a-z][a-zA-Z0-9]*(\\.[a-z][a-zA-Z0-9]*)*");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[a-z][a-zA-Z0-9]*(\\.[a-z][a-zA-Z0-9]*)*");
     private static final Pattern CAMEL_CASE_BOUNDARY = Pattern.compile("([a-z0-9])([A-Z])");
 
     public ConfigKey {
-        if (!NAME.matcher(name).matches()) {
+        if (!NAME_PATTERN.matcher(name).matches()) {
             throw new IllegalArgumentException("bad key name " + name);
         }
     }
@@ -34,7 +38,7 @@ public record ConfigKey<T>(
     }
 
     public ConfigKey<T> withFormerName(String former) {
-        return new ConfigKey<>(name, type, defaultValue, doc, Optional.of(former));
+        return new ConfigKey<>(name, type, defaultValue, description, Optional.of(former));
     }
 
     /** Returns the environment variable name, such as {@code ARGOSY_RAFT_ELECTION_MIN} for {@code raft.electionMin}. */

@@ -29,7 +29,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
      * An environment variable that Argosy's Docker Compose file uses. It is not a server setting, and must not be
      * reported as a misspelling of the broker setting {@code hosts}.
      */
-    private static final String COMPOSE_HOST = "ARGOSY_HOST";
+    private static final String DOCKER_COMPOSE_HOST_VARIABLE = "ARGOSY_HOST";
 
     public ConfigSources {
         environment = Map.copyOf(environment);
@@ -52,9 +52,9 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
 
         private final Map<String, ConfigKey<?>> keysByName = new TreeMap<>();
         /** Maps every accepted name, current or former, to the current name. */
-        private final Map<String, String> currentNames = new TreeMap<>();
+        private final Map<String, String> currentNamesByAlias = new TreeMap<>();
 
-        private final Map<String, RawValue> rawByName = new LinkedHashMap<>();
+        private final Map<String, RawValue> rawValuesByName = new LinkedHashMap<>();
         private final List<String> problems = new ArrayList<>();
 
         KeyResolver(List<ConfigKey<?>> keys) {
@@ -62,17 +62,17 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 if (keysByName.put(key.name(), key) != null) {
                     throw new IllegalArgumentException("key " + key.name() + " is declared twice");
                 }
-                currentNames.put(key.name(), key.name());
-                key.formerName().ifPresent(former -> currentNames.put(former, key.name()));
+                currentNamesByAlias.put(key.name(), key.name());
+                key.formerName().ifPresent(former -> currentNamesByAlias.put(former, key.name()));
             }
         }
 
         ResolvedConfig resolveAll() {
-            file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNames.keySet(), this::acceptValue)));
+            file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNamesByAlias.keySet(), this::acceptValue)));
             readEnvironment();
             flags.forEach(this::readFlag);
             Map<ConfigKey<?>, Setting> settings = new LinkedHashMap<>();
-            keysByName.values().forEach(key -> setting(key).ifPresent(setting -> settings.put(key, setting)));
+            keysByName.values().forEach(key -> resolveSetting(key).ifPresent(setting -> settings.put(key, setting)));
             if (!problems.isEmpty()) {
                 throw new ConfigException(problems);
             }
@@ -80,8 +80,8 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         private void acceptValue(String name, RawValue raw) {
-            if (currentNames.containsKey(name)) {
-                rawByName.put(name, raw);
+            if (currentNamesByAlias.containsKey(name)) {
+                rawValuesByName.put(name, raw);
             } else {
                 problems.add(raw.origin() + ": unknown key '" + name + "'" + spellingHint(name));
             }
@@ -93,7 +93,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
          * another process or a launcher.
          */
         private void readEnvironment() {
-            Map<String, String> namesByVariable = currentNames.keySet().stream()
+            Map<String, String> namesByVariable = currentNamesByAlias.keySet().stream()
                     .collect(Collectors.toMap(name -> ConfigKey.envVariable(name), name -> name));
             new TreeMap<>(environment).forEach((variable, text) -> {
                 if (!variable.startsWith(ENV_PREFIX) || InjectedEnvVarDetector.matches(variable, text)) {
@@ -101,11 +101,11 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 }
                 String name = namesByVariable.get(variable);
                 if (name != null) {
-                    rawByName.put(name, new RawValue(text, variable));
-                } else if (!variable.equals(COMPOSE_HOST)) {
+                    rawValuesByName.put(name, new RawValue(text, variable));
+                } else if (!variable.equals(DOCKER_COMPOSE_HOST_VARIABLE)) {
                     closestName(variable, namesByVariable.keySet(), 2)
                             .map(namesByVariable::get)
-                            .map(currentNames::get)
+                            .map(currentNamesByAlias::get)
                             .ifPresent(similar -> problems.add("environment: unknown variable '" + variable
                                     + "'; did you mean '" + ConfigKey.envVariable(similar) + "'?"));
                 }
@@ -122,9 +122,9 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             acceptValue(name, new RawValue(flag.substring(equals + 1), "flag --" + name));
         }
 
-        private <T> Optional<Setting> setting(ConfigKey<T> key) {
+        private <T> Optional<Setting> resolveSetting(ConfigKey<T> key) {
             Optional<Setting> current = parse(key, key.name());
-            Optional<String> formerName = key.formerName().filter(rawByName::containsKey);
+            Optional<String> formerName = key.formerName().filter(rawValuesByName::containsKey);
             Optional<Setting> former = formerName.flatMap(name -> parse(key, name));
             if (current.isPresent()
                     && former.isPresent()
@@ -133,7 +133,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                         + " has a different value under its former name " + formerName.orElseThrow() + " ("
                         + former.get().origin() + "): use only one of the two names");
             }
-            if (rawByName.containsKey(key.name()) || formerName.isPresent()) {
+            if (rawValuesByName.containsKey(key.name()) || formerName.isPresent()) {
                 return current.or(() -> former);
             }
             if (key.defaultValue().isEmpty()) {
@@ -145,7 +145,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         private Optional<Setting> parse(ConfigKey<?> key, String name) {
-            RawValue raw = rawByName.get(name);
+            RawValue raw = rawValuesByName.get(name);
             if (raw == null) {
                 return Optional.empty();
             }
@@ -159,8 +159,8 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
         }
 
         private String spellingHint(String name) {
-            return closestName(name, currentNames.keySet(), Math.max(2, name.length() / 3))
-                    .map(similar -> "; did you mean '" + currentNames.get(similar) + "'?")
+            return closestName(name, currentNamesByAlias.keySet(), Math.max(2, name.length() / 3))
+                    .map(similar -> "; did you mean '" + currentNamesByAlias.get(similar) + "'?")
                     .orElse("");
         }
     }

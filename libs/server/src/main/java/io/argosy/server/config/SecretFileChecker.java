@@ -25,13 +25,13 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
     private static final List<Path> CONTAINER_MARKER_FILES =
             List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
 
-    private static final String IN_KUBERNETES = "KUBERNETES_SERVICE_HOST";
+    private static final String KUBERNETES_ENV_VARIABLE = "KUBERNETES_SERVICE_HOST";
 
     /**
      * The minimum size of the cluster secret after Deflate compression. A secret that compresses to fewer bytes is
      * repetitive, and causes a warning that it is easy to guess.
      */
-    private static final int BYTES_MIN = 16;
+    private static final int SECRET_BYTES_MIN = 16;
 
     /** Matches a UTF-8 byte order mark, or a UTF-16 byte order mark followed by ASCII text. */
     private static final Pattern BYTE_ORDER_MARK =
@@ -42,7 +42,7 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
      * other users, and the container engine chooses the file's permissions.
      */
     public Optional<String> permissionError() {
-        boolean inContainer = environment.containsKey(IN_KUBERNETES)
+        boolean inContainer = environment.containsKey(KUBERNETES_ENV_VARIABLE)
                 || CONTAINER_MARKER_FILES.stream().anyMatch(Files::exists);
         return inContainer ? Optional.empty() : worldReadableError();
     }
@@ -93,7 +93,7 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
         try {
             shortener.setInput(secret);
             shortener.finish();
-            return shortener.deflate(new byte[BYTES_MIN]) < BYTES_MIN
+            return shortener.deflate(new byte[SECRET_BYTES_MIN]) < SECRET_BYTES_MIN
                     ? Optional.of("the cluster secret in " + file + " repeats itself and is easy to guess:"
                             + " 'argosy cluster secret --new FILE' generates a strong secret")
                     : Optional.empty();

@@ -24,13 +24,13 @@ public final class ServerConfigKeys {
                     + " servers. It is reloaded within seconds of a change");
     public static final ConfigKey<String> CLIENT_HOST =
             ConfigKey.of("client.host", HOST, "127.0.0.1", "Listen address for clients; 0.0.0.0 means all interfaces");
-    public static final ConfigKey<Optional<Path>> CLIENT_TLS_CERTIFICATE = file(
+    public static final ConfigKey<Optional<Path>> CLIENT_TLS_CERTIFICATE = optionalFileKey(
             "client.tlsCertificate",
             "PEM certificate chain for the client port. By default the server generates a certificate at"
                     + " startup, which Python and Node.js clients reject");
-    public static final ConfigKey<Optional<Path>> CLIENT_TLS_KEY =
-            file("client.tlsKey", "Unencrypted RSA or EC private key for client.tlsCertificate, in PEM format");
-    public static final ConfigKey<Optional<Path>> CLIENT_TLS_USERS = file(
+    public static final ConfigKey<Optional<Path>> CLIENT_TLS_KEY = optionalFileKey(
+            "client.tlsKey", "Unencrypted RSA or EC private key for client.tlsCertificate, in PEM format");
+    public static final ConfigKey<Optional<Path>> CLIENT_TLS_USER_CA = optionalFileKey(
             "client.tlsUsers",
             "PEM certificate of the CA that signs client certificates. The name in a client certificate"
                     + " identifies the user");
@@ -40,14 +40,14 @@ public final class ServerConfigKeys {
                     true,
                     "Whether the client port also accepts RocketMQ remoting clients (rocketmq-client)")
             .withFormerName("client.classic");
-    public static final ConfigKey<Optional<Path>> PEER_TLS_CERTIFICATE = file(
+    public static final ConfigKey<Optional<Path>> PEER_TLS_CERTIFICATE = optionalFileKey(
             "peer.tlsCertificate",
             "PEM certificate chain for connections between servers. It must allow server and client"
                     + " authentication and contain this server's host names. By default the server generates one at"
                     + " startup");
     public static final ConfigKey<Optional<Path>> PEER_TLS_KEY =
-            file("peer.tlsKey", "Unencrypted RSA or EC private key for peer.tlsCertificate, in PEM format");
-    public static final ConfigKey<Optional<Path>> PEER_TLS_AUTHORITY = file(
+            optionalFileKey("peer.tlsKey", "Unencrypted RSA or EC private key for peer.tlsCertificate, in PEM format");
+    public static final ConfigKey<Optional<Path>> PEER_TLS_CA = optionalFileKey(
                     "peer.tlsCa",
                     "PEM certificate of the CA that must have signed the certificates of other servers and of the"
                             + " CLI")
@@ -75,10 +75,10 @@ public final class ServerConfigKeys {
 
     /** Builds the server's TLS settings from the {@code client.tls*} and {@code peer.tls*} configuration keys. */
     public static ServerTlsConfig tlsConfig(ResolvedConfig config) {
-        Optional<Path> authority = config.get(PEER_TLS_AUTHORITY);
+        Optional<Path> authority = config.get(PEER_TLS_CA);
         return new ServerTlsConfig(
                 PemFiles.of(config.get(CLIENT_TLS_CERTIFICATE), config.get(CLIENT_TLS_KEY)),
-                config.get(CLIENT_TLS_USERS),
+                config.get(CLIENT_TLS_USER_CA),
                 config.get(CLIENT_TLS),
                 // The peer.tls setting applies only if a CA is configured for connections between servers.
                 authority.isEmpty() ? TlsUse.REQUIRED : config.get(PEER_TLS),
@@ -86,7 +86,7 @@ public final class ServerConfigKeys {
                         .flatMap(own -> authority.map(ca -> new PeerFiles(own, ca))));
     }
 
-    private static ConfigKey<Optional<Path>> file(String name, String description) {
+    private static ConfigKey<Optional<Path>> optionalFileKey(String name, String description) {
         return ConfigKey.of(name, ConfigValueType.optional(ConfigValueType.path()), Optional.empty(), description);
     }
 
@@ -102,12 +102,12 @@ public final class ServerConfigKeys {
                     CLIENT_TLS_CERTIFICATE,
                     CLIENT_TLS_KEY));
         }
-        if (isPartlySet(config, List.of(PEER_TLS_CERTIFICATE, PEER_TLS_KEY, PEER_TLS_AUTHORITY))) {
+        if (isPartlySet(config, List.of(PEER_TLS_CERTIFICATE, PEER_TLS_KEY, PEER_TLS_CA))) {
             conflicts.add(config.conflictMessage(
                     "peer.tlsCertificate, peer.tlsKey and peer.tlsCa must be set together",
                     PEER_TLS_CERTIFICATE,
                     PEER_TLS_KEY,
-                    PEER_TLS_AUTHORITY));
+                    PEER_TLS_CA));
         }
         conflicts.addAll(ListenAddressKeys.portConflicts(config, listeners));
         return conflicts;

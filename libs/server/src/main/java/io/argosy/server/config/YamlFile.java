@@ -33,13 +33,13 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 /** A YAML configuration file, parsed into nodes with line numbers. It never instantiates objects from YAML tags. */
 public final class YamlFile {
 
-    private static final Pattern NO_PLAIN_SPACE = Pattern.compile("[\\p{Zs}\\p{Cf}&&[^ ]]");
+    private static final Pattern INVISIBLE_CHARACTER = Pattern.compile("[\\p{Zs}\\p{Cf}&&[^ ]]");
 
-    private final String label;
+    private final String sourceName;
     private final Optional<Node> root;
 
-    private YamlFile(String label, Optional<Node> root) {
-        this.label = label;
+    private YamlFile(String sourceName, Optional<Node> root) {
+        this.sourceName = sourceName;
         this.root = root;
     }
 
@@ -77,7 +77,7 @@ public final class YamlFile {
      *
      * @throws ConfigException if the text is not valid YAML
      */
-    public static List<Node> documents(String label, String text, int codePointsMax) {
+    public static List<Node> parseDocuments(String label, String text, int codePointsMax) {
         LoadSettings settings = LoadSettings.builder()
                 .setLabel(label)
                 .setCodePointLimit(codePointsMax)
@@ -109,7 +109,7 @@ public final class YamlFile {
      * from a web page. Returns an empty string if there is none.
      */
     private static String invisibleCharHint(String text) {
-        Matcher matcher = NO_PLAIN_SPACE.matcher(text);
+        Matcher matcher = INVISIBLE_CHARACTER.matcher(text);
         if (!matcher.find()) {
             return "";
         }
@@ -231,12 +231,12 @@ public final class YamlFile {
                     : Optional.empty();
         }
         List<String> parts = new ArrayList<>();
-        return node instanceof MappingNode mapping && collect("", mapping, parts)
+        return node instanceof MappingNode mapping && collectMappingEntries("", mapping, parts)
                 ? Optional.of(String.join(",", parts))
                 : Optional.empty();
     }
 
-    private static boolean collect(String prefix, MappingNode mapping, List<String> parts) {
+    private static boolean collectMappingEntries(String prefix, MappingNode mapping, List<String> parts) {
         for (NodeTuple tuple : mapping.getValue()) {
             if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
                 return false;
@@ -244,7 +244,8 @@ public final class YamlFile {
             Node value = tuple.getValueNode();
             if (value instanceof ScalarNode scalar) {
                 parts.add(prefix + key.getValue() + "=" + scalar.getValue());
-            } else if (!(value instanceof MappingNode inner && collect(prefix + key.getValue() + ".", inner, parts))) {
+            } else if (!(value instanceof MappingNode inner
+                    && collectMappingEntries(prefix + key.getValue() + ".", inner, parts))) {
                 return false;
             }
         }
@@ -252,7 +253,7 @@ public final class YamlFile {
     }
 
     private String location(Node node) {
-        return location(label, node.getStartMark());
+        return location(sourceName, node.getStartMark());
     }
 
     /** Formats a location as {@code file:line:column}, with line and column starting at 1. */

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /** Checks the file system, free space and fsync latency of a data directory, which need not exist yet. */
 public final class DiskChecks {
 
-    public static final String FSYNC = "fsync";
+    public static final String FSYNC_CHECK_NAME = "fsync";
 
     private static final int FSYNC_SAMPLES = 200;
     private static final int FSYNC_BYTES = 4 << 10;
@@ -29,26 +29,28 @@ public final class DiskChecks {
     /** After this time, the fsync latency is computed from the samples taken so far. */
     private static final Duration MEASUREMENT_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Set<String> RECOMMENDED_TYPES = Set.of("ext4", "xfs");
-    private static final Set<String> IN_MEMORY_TYPES = Set.of("tmpfs", "ramfs");
-    private static final Pattern DISCOURAGED_TYPES = Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
-    private static final Pattern NO_BARRIER = Pattern.compile("\\b(nobarrier|barrier=0)\\b");
-    private static final String MOVE_HINT = "set dataDir to a directory on a local disk with ext4 or xfs";
+    private static final Set<String> RECOMMENDED_FILE_SYSTEMS = Set.of("ext4", "xfs");
+    private static final Set<String> IN_MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
+    private static final Pattern DISCOURAGED_FILE_SYSTEMS =
+            Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
+    private static final Pattern NO_BARRIER_MOUNT_OPTION = Pattern.compile("\\b(nobarrier|barrier=0)\\b");
+    private static final String MOVE_DATA_DIRECTORY_HINT =
+            "set dataDir to a directory on a local disk with ext4 or xfs";
 
-    private final LinuxSystemInfo machine;
+    private final LinuxSystemInfo systemInfo;
     private final Path directory;
 
     /** The real path of the data directory, or of its nearest existing ancestor. */
-    private final Path existingPath;
+    private final Path nearestExistingPath;
 
-    public DiskChecks(LinuxSystemInfo machine, Path directory) {
-        this.machine = machine;
+    public DiskChecks(LinuxSystemInfo systemInfo, Path directory) {
+        this.systemInfo = systemInfo;
         this.directory = directory.toAbsolutePath();
         Path nearest = this.directory;
         while (!Files.exists(nearest) && nearest.getParent() != null) {
             nearest = nearest.getParent();
         }
-        this.existingPath = realPath(nearest);
+        this.nearestExistingPath = realPath(nearest);
     }
 
     private static Path realPath(Path path) {
@@ -70,8 +72,8 @@ public final class DiskChecks {
      * Returns the mounted file system that contains the data directory. If several are mounted at the same mount point,
      * returns the last one listed.
      */
-    private Optional<Mount> mount() {
-        return machine.text("proc/self/mountinfo").stream()
+    private Optional<Mount> findMount() {
+        return systemInfo.readText("proc/self/mountinfo").stream()
                 .flatMap(String::lines)
                 .map(line -> List.of(line.split(" ", -1)))
                 .filter(fields -> fields.indexOf("-") > 4 && fields.indexOf("-") + 3 < fields.size())
@@ -80,38 +82,42 @@ public final class DiskChecks {
                         fields.get(4).replace("\\040", " "),
                         fields.get(fields.indexOf("-") + 1),
                         fields.get(fields.indexOf("-") + 3)))
-                .filter(mount ->
-                        (existingPath + "/").startsWith(mount.mountPoint.equals("/") ? "/" : mount.mountPoint + "/"))
+                .filter(mount -> (nearestExistingPath + "/")
+                        .startsWith(mount.mountPoint.equals("/") ? "/" : mount.mountPoint + "/"))
                 .reduce((mount, later) -> later.mountPoint.length() >= mount.mountPoint.length() ? later : mount);
     }
 
     public SystemCheckResult checkFileSystem() {
         String check = "file system";
         String wanted = "ext4 or xfs";
-        return mount().map(mount -> SystemCheckResult.ok(check, mount.type + " at " + directory, wanted)
+        return findMount()
+                .map(mount -> SystemCheckResult.ok(check, mount.type + " at " + directory, wanted)
                         .problemIf(
-                                IN_MEMORY_TYPES.contains(mount.type),
+                                IN_MEMORY_FILE_SYSTEMS.contains(mount.type),
                                 "it is held in memory, and a restart empties it",
-                                MOVE_HINT)
+                                MOVE_DATA_DIRECTORY_HINT)
                         .problemIf(
-                                DISCOURAGED_TYPES.matcher(mount.type).matches(),
+                                DISCOURAGED_FILE_SYSTEMS.matcher(mount.type).matches(),
                                 "an fsync may not be durable there",
-                                MOVE_HINT)
+                                MOVE_DATA_DIRECTORY_HINT)
                         .problemIf(
-                                NO_BARRIER.matcher(mount.options).find(),
+                                NO_BARRIER_MOUNT_OPTION.matcher(mount.options).find(),
                                 "without barriers an fsync ends in the cache of the disk",
                                 "sudo mount -o remount,barrier " + mount.mountPoint)
-                        .adviceIf(!RECOMMENDED_TYPES.contains(mount.type), "Argosy is not tested on it", MOVE_HINT))
+                        .adviceIf(
+                                !RECOMMENDED_FILE_SYSTEMS.contains(mount.type),
+                                "Argosy is not tested on it",
+                                MOVE_DATA_DIRECTORY_HINT))
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    public SystemCheckResult checkScheduler() {
+    public SystemCheckResult checkIoScheduler() {
         String check = "disk scheduler";
         String wanted = "none or mq-deadline";
         // A disk partition has no I/O scheduler of its own, so also look at its parent disk.
         for (String queue : List.of("/queue/scheduler", "/../queue/scheduler")) {
-            Optional<String> file = mount().map(mount -> "sys/dev/block/" + mount.device + queue);
-            Optional<String> chosen = file.flatMap(name -> machine.find(name, "(?:\\[|^(?=none$))([\\w-]+)"));
+            Optional<String> file = findMount().map(mount -> "sys/dev/block/" + mount.device + queue);
+            Optional<String> chosen = file.flatMap(name -> systemInfo.findInFile(name, "(?:\\[|^(?=none$))([\\w-]+)"));
             if (chosen.isPresent()) {
                 return SystemCheckResult.ok(check, chosen.get(), wanted)
                         .adviceIf(
@@ -130,7 +136,7 @@ public final class DiskChecks {
      */
     public SystemCheckResult checkFreeSpace(long logBytesMax, long segmentBytes) {
         String check = "free disk";
-        File disk = existingPath.toFile();
+        File disk = nearestExistingPath.toFile();
         Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : bytesIn(directory.toFile());
         if (disk.getTotalSpace() == 0 || used.isEmpty()) {
             return SystemCheckResult.unknown(
@@ -140,7 +146,8 @@ public final class DiskChecks {
         long needed = Math.max(0, logBytesMax - used.get()) + segmentBytes;
         long wanted = needed + disk.getTotalSpace() / 10;
         String fix = "free space on the disk of " + directory + (logBytesMax == 0 ? "" : ", or lower raft.maxBytes");
-        return SystemCheckResult.ok(check, LinuxSystemInfo.size(free), LinuxSystemInfo.size(wanted) + " or more")
+        return SystemCheckResult.ok(
+                        check, LinuxSystemInfo.formatSize(free), LinuxSystemInfo.formatSize(wanted) + " or more")
                 .problemIf(free < needed, "the disk is full before the log deletes its oldest messages", fix)
                 .adviceIf(
                         free < wanted,
@@ -172,7 +179,8 @@ public final class DiskChecks {
         String wanted = "p99 of " + GOOD_FSYNC_LATENCY.toMillis() + " ms at most";
         List<Long> nanos = new ArrayList<>();
         try (FileChannel file = FileChannel.open(
-                existingPath.resolve(".argosy-doctor-" + ProcessHandle.current().pid()),
+                nearestExistingPath.resolve(
+                        ".argosy-doctor-" + ProcessHandle.current().pid()),
                 StandardOpenOption.CREATE_NEW,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
@@ -185,12 +193,13 @@ public final class DiskChecks {
                 sum += tookNanos;
             }
         } catch (IOException e) {
-            return SystemCheckResult.unknown(FSYNC, "this user cannot write to " + existingPath, wanted);
+            return SystemCheckResult.unknown(
+                    FSYNC_CHECK_NAME, "this user cannot write to " + nearestExistingPath, wanted);
         }
         Collections.sort(nanos);
         long p99 = nanos.get((int) Math.ceil(nanos.size() * 0.99) - 1);
         String fix = "set dataDir to a directory on a faster disk, or on one that no other program keeps busy";
-        return SystemCheckResult.ok(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
+        return SystemCheckResult.ok(FSYNC_CHECK_NAME, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
                 .problemIf(
                         p99 >= harmful.toNanos(), "above half of raft.electionMin, the leader changes under load", fix)
                 .adviceIf(p99 > GOOD_FSYNC_LATENCY.toNanos(), "each send waits for an fsync", fix);

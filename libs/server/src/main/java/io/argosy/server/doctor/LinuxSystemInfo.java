@@ -17,17 +17,17 @@ import java.util.stream.Stream;
  * Reads Linux system and process information from {@code /proc} and {@code /sys}.
  *
  * @param root the directory that contains {@code proc} and {@code sys}
- * @param process the directory name in {@code proc} of the process whose limits are checked
+ * @param procDirectoryName the directory name in {@code proc} of the process whose limits are checked
  */
-public record LinuxSystemInfo(Path root, String process) {
+public record LinuxSystemInfo(Path root, String procDirectoryName) {
 
     static final String NOT_REPORTED = "not reported by this system";
 
-    private static final String SELF = "self";
+    private static final String PROC_SELF = "self";
 
     /** Returns an instance that reports the resource limits of the current process. */
-    public static LinuxSystemInfo at(Path root) {
-        return new LinuxSystemInfo(root, SELF);
+    public static LinuxSystemInfo withRoot(Path root) {
+        return new LinuxSystemInfo(root, PROC_SELF);
     }
 
     /**
@@ -48,10 +48,11 @@ public record LinuxSystemInfo(Path root, String process) {
     private boolean isRunning(List<String> starts, Path configFile) {
         List<String> words = commandLine();
         return starts.stream().anyMatch(start -> Collections.indexOfSubList(words, List.of(start.split(" ", -1))) >= 0)
-                && words.stream().anyMatch(word -> names(word.replaceFirst("^--config=", ""), configFile));
+                && words.stream()
+                        .anyMatch(word -> argumentRefersToFile(word.replaceFirst("^--config=", ""), configFile));
     }
 
-    private boolean names(String word, Path file) {
+    private boolean argumentRefersToFile(String word, Path file) {
         try {
             return Files.isSameFile(root.resolve(processFile("cwd")).resolve(word), file);
         } catch (IOException | InvalidPathException e) {
@@ -60,15 +61,15 @@ public record LinuxSystemInfo(Path root, String process) {
     }
 
     boolean isServerProcess() {
-        return !process.equals(SELF);
+        return !procDirectoryName.equals(PROC_SELF);
     }
 
     String processFile(String file) {
-        return "proc/" + process + "/" + file;
+        return "proc/" + procDirectoryName + "/" + file;
     }
 
     List<String> commandLine() {
-        return text(processFile("cmdline"))
+        return readText(processFile("cmdline"))
                 .map(line -> List.of(line.split("\0", -1)))
                 .orElse(List.of());
     }
@@ -89,7 +90,7 @@ public record LinuxSystemInfo(Path root, String process) {
     }
 
     /** Returns a file's contents, or empty if the file is missing or unreadable. */
-    Optional<String> text(String file) {
+    Optional<String> readText(String file) {
         // Use one large read, because sysctl files return nothing on a second read.
         try (var in = Files.newInputStream(root.resolve(file))) {
             return Optional.of(new String(in.readNBytes(1 << 22), StandardCharsets.UTF_8).strip());
@@ -99,8 +100,8 @@ public record LinuxSystemInfo(Path root, String process) {
     }
 
     /** Returns the first capture group of the pattern's first match in a file. */
-    Optional<String> find(String file, String pattern) {
-        return text(file)
+    Optional<String> findInFile(String file, String pattern) {
+        return readText(file)
                 .flatMap(text -> Pattern.compile(pattern, Pattern.MULTILINE)
                         .matcher(text)
                         .results()
@@ -108,13 +109,13 @@ public record LinuxSystemInfo(Path root, String process) {
                 .map((MatchResult found) -> found.group(1));
     }
 
-    /** Like {@link #find}, but parses the capture group as a number. */
-    Optional<Long> number(String file, String pattern) {
-        return find(file, pattern).filter(digits -> digits.length() <= 18).map(Long::parseLong);
+    /** Like {@link #findInFile}, but parses the capture group as a number. */
+    Optional<Long> readNumber(String file, String pattern) {
+        return findInFile(file, pattern).filter(digits -> digits.length() <= 18).map(Long::parseLong);
     }
 
     /** Formats a size in the largest binary unit that does not exceed it. */
-    static String size(long bytes) {
+    static String formatSize(long bytes) {
         List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB");
         int unit = Math.min(units.size() - 1, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
         return String.format(Locale.ROOT, "%.1f", bytes / Math.pow(1024, unit)).replace(".0", "") + units.get(unit);

@@ -3,14 +3,14 @@ package io.argosy.server.doctor;
 /**
  * The result of one system check.
  *
- * @param check the name of the check, which scripts rely on
- * @param found the actual value
+ * @param checkName the name of the check, which scripts rely on
+ * @param actualValue the actual value
  * @param expected the recommended value
  * @param reason the harm that the actual value causes, or empty if the check passed
  * @param fix the command or action that corrects the value, or empty if the check passed
  */
 public record SystemCheckResult(
-        String check, Verdict verdict, String found, String expected, String reason, String fix) {
+        String checkName, Verdict verdict, String actualValue, String expected, String reason, String fix) {
 
     /** The severity of a result, from worst to best. */
     public enum Verdict {
@@ -49,7 +49,7 @@ public record SystemCheckResult(
 
     private SystemCheckResult escalateIf(boolean so, Verdict worse, String reason, String step) {
         return so && worse.compareTo(verdict) < 0
-                ? new SystemCheckResult(check, worse, found, expected, reason, step)
+                ? new SystemCheckResult(checkName, worse, actualValue, expected, reason, step)
                 : this;
     }
 
@@ -63,7 +63,7 @@ public record SystemCheckResult(
     }
 
     /** Formats a failed check as one line, with the actual value, the recommended value, the reason and the fix. */
-    public String line() {
-        return check + ": " + found + ", and should be " + expected + ": " + reason + ". Change it: " + fix;
+    public String formatLine() {
+        return checkName + ": " + actualValue + ", and should be " + expected + ": " + reason + ". Change it: " + fix;
     }
 }

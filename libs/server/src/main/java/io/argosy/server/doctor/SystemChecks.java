@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
  *
  * @param javaOptions the JVM options with which a server would be started
  */
-public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
+public record SystemChecks(LinuxSystemInfo systemInfo, String javaOptions) {
 
-    private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
+    private static final String TRANSPARENT_HUGE_PAGES_FILE = "sys/kernel/mm/transparent_hugepage/enabled";
     private static final Pattern MAX_HEAP_OPTION = Pattern.compile("-Xmx(\\d{1,12})([kKmMgG]?)(?!\\S)");
 
     /** The process names of time synchronization daemons, truncated to 15 characters as the kernel reports them. */
@@ -29,10 +29,12 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 checkSwappiness(),
                 checkSwapUsage(),
                 checkHugePages(),
-                limit("open files", "Max open files", 65_536, "clients are rejected", "LimitNOFILE", "nofile"),
-                limit("threads", "Max processes", 4_096, "threads cannot be started", "LimitNPROC", "nproc"),
+                checkResourceLimit(
+                        "open files", "Max open files", 65_536, "clients are rejected", "LimitNOFILE", "nofile"),
+                checkResourceLimit(
+                        "threads", "Max processes", 4_096, "threads cannot be started", "LimitNPROC", "nproc"),
                 checkHeap(),
-                clock(),
+                checkClockSync(),
                 checkListenBacklog(),
                 checkSendBuffer());
     }
@@ -42,19 +44,20 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
      *
      * @param judge receives the number and a passing result, and returns that result or a worse one
      */
-    private SystemCheckResult sysctl(
+    private SystemCheckResult checkSysctl(
             String name, String wanted, BiFunction<Long, SystemCheckResult, SystemCheckResult> judge) {
-        return machine.number("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
+        return systemInfo
+                .readNumber("proc/sys/" + name.replace('.', '/'), "(\\d+)$")
                 .map(value -> judge.apply(value, SystemCheckResult.ok(name, value.toString(), wanted)))
                 .orElseGet(() -> SystemCheckResult.unknown(name, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
     private static String sysctlCommand(SystemCheckResult setting, String value) {
-        return "sudo sysctl -w " + setting.check() + "=" + value;
+        return "sudo sysctl -w " + setting.checkName() + "=" + value;
     }
 
     private SystemCheckResult checkOvercommit() {
-        return sysctl(
+        return checkSysctl(
                 "vm.overcommit_memory",
                 "0 or 1",
                 (mode, it) -> it.adviceIf(
@@ -64,7 +67,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     }
 
     private SystemCheckResult checkMaxMapCount() {
-        return sysctl(
+        return checkSysctl(
                 "vm.max_map_count",
                 "65530 or more",
                 (count, it) -> it.problemIf(
@@ -73,22 +76,23 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
 
     private SystemCheckResult checkSwappiness() {
         boolean hasSwap = memoryInfo("SwapTotal").orElse(1L) > 0;
-        return sysctl(
+        return checkSysctl(
                 "vm.swappiness",
                 "10 or less, or no swap",
                 (value, it) -> hasSwap
                         ? it.adviceIf(value > 10, "a swapped heap causes leader elections", sysctlCommand(it, "1"))
-                        : SystemCheckResult.ok(it.check(), "no swap", it.expected()));
+                        : SystemCheckResult.ok(it.checkName(), "no swap", it.expected()));
     }
 
     private SystemCheckResult checkSwapUsage() {
         String check = "swap in use";
         String wanted = "none by the broker";
-        if (!machine.isServerProcess()) {
+        if (!systemInfo.isServerProcess()) {
             return SystemCheckResult.unknown(check, "no running broker is seen", wanted);
         }
-        return machine.number(machine.processFile("status"), "^VmSwap:\\s+(\\d+)")
-                .map(kib -> SystemCheckResult.ok(check, LinuxSystemInfo.size(kib << 10), wanted)
+        return systemInfo
+                .readNumber(systemInfo.processFile("status"), "^VmSwap:\\s+(\\d+)")
+                .map(kib -> SystemCheckResult.ok(check, LinuxSystemInfo.formatSize(kib << 10), wanted)
                         .adviceIf(kib > 0, "a swapped heap causes leader elections", "sudo swapoff -a"))
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
@@ -96,12 +100,13 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     private SystemCheckResult checkHugePages() {
         String check = "huge pages";
         String wanted = "madvise or never";
-        return machine.find(HUGE_PAGES, "\\[(\\w+)]")
+        return systemInfo
+                .findInFile(TRANSPARENT_HUGE_PAGES_FILE, "\\[(\\w+)]")
                 .map(mode -> SystemCheckResult.ok(check, mode, wanted)
                         .adviceIf(
                                 mode.equals("always"),
                                 "it costs memory and pauses",
-                                "echo madvise | sudo tee /" + HUGE_PAGES))
+                                "echo madvise | sudo tee /" + TRANSPARENT_HUGE_PAGES_FILE))
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
@@ -109,12 +114,13 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
      * Checks a resource limit (ulimit). Every JVM raises its open-file limit to the hard limit. The open-file limit of
      * this JVM is therefore the one that a server would get.
      */
-    private SystemCheckResult limit(
+    private SystemCheckResult checkResourceLimit(
             String check, String row, long least, String otherwise, String inUnit, String inLimits) {
         String wanted = least + " or more";
-        return machine.find(machine.processFile("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
+        return systemInfo
+                .findInFile(systemInfo.processFile("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
                 .map(soft -> SystemCheckResult.ok(
-                                check, soft + (machine.isServerProcess() ? "" : " in this shell"), wanted)
+                                check, soft + (systemInfo.isServerProcess() ? "" : " in this shell"), wanted)
                         .problemIf(
                                 !soft.equals("unlimited") && Long.parseLong(soft) < least,
                                 "under load " + otherwise,
@@ -129,13 +135,13 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         if (memory.isEmpty()) {
             return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, "half of the memory at most");
         }
-        String wanted = "half of " + LinuxSystemInfo.size(memory.get()) + " at most";
+        String wanted = "half of " + LinuxSystemInfo.formatSize(memory.get()) + " at most";
         return MAX_HEAP_OPTION
-                .matcher(machine.isServerProcess() ? String.join(" ", machine.commandLine()) : javaOptions)
+                .matcher(systemInfo.isServerProcess() ? String.join(" ", systemInfo.commandLine()) : javaOptions)
                 .results()
                 .reduce((earlier, later) -> later)
                 .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, unitExponent(flag.group(2)))))
-                .map(bytes -> SystemCheckResult.ok(check, LinuxSystemInfo.size(bytes), wanted)
+                .map(bytes -> SystemCheckResult.ok(check, LinuxSystemInfo.formatSize(bytes), wanted)
                         .problemIf(
                                 bytes > memory.get() / 2,
                                 "buffers and the state store need as much again, and the kernel kills a process when"
@@ -149,7 +155,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     }
 
     private Optional<Long> memoryInfo(String name) {
-        return machine.number("proc/meminfo", "^" + name + ":\\s+(\\d+)").map(kib -> kib << 10);
+        return systemInfo.readNumber("proc/meminfo", "^" + name + ":\\s+(\\d+)").map(kib -> kib << 10);
     }
 
     /** Returns the smaller of the physical memory and the cgroup limit, computed as in {@code scripts/jvm.sh}. */
@@ -163,19 +169,21 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
 
     private void addCgroupLimits(List<Long> limits, String directory, String file, String groupPattern) {
         StringBuilder group = new StringBuilder(directory);
-        for (String part : machine.find(machine.processFile("cgroup"), groupPattern)
+        for (String part : systemInfo
+                .findInFile(systemInfo.processFile("cgroup"), groupPattern)
                 .orElse("")
                 .split("/", -1)) {
-            machine.number(group.append('/').append(part) + "/" + file, "^(\\d+)$")
+            systemInfo
+                    .readNumber(group.append('/').append(part) + "/" + file, "^(\\d+)$")
                     .ifPresent(limits::add);
         }
     }
 
-    private SystemCheckResult clock() {
+    private SystemCheckResult checkClockSync() {
         String check = "clock";
         String wanted = "kept by the system";
-        Optional<String> keeper = machine.processIds().stream()
-                .flatMap(id -> machine.text("proc/" + id + "/comm").stream())
+        Optional<String> keeper = systemInfo.processIds().stream()
+                .flatMap(id -> systemInfo.readText("proc/" + id + "/comm").stream())
                 .filter(TIME_SYNC_DAEMONS::contains)
                 .findFirst();
         if (keeper.isPresent()) {
@@ -183,14 +191,14 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         }
         // A time synchronization daemon may run without being visible, for example outside this container. So report it
         // as missing only on a systemd host where all processes are visible.
-        return machine.fileExists("run/systemd/system") && machine.fileExists("proc/1/comm")
+        return systemInfo.fileExists("run/systemd/system") && systemInfo.fileExists("proc/1/comm")
                 ? SystemCheckResult.ok(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas ignore a clock that is 5 s off", "sudo timedatectl set-ntp true")
                 : SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
     }
 
     private SystemCheckResult checkListenBacklog() {
-        return sysctl(
+        return checkSysctl(
                 "net.core.somaxconn",
                 "1024 or more",
                 (count, it) -> it.adviceIf(
@@ -200,7 +208,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     }
 
     private SystemCheckResult checkSendBuffer() {
-        return sysctl(
+        return checkSysctl(
                 "net.ipv4.tcp_wmem",
                 "up to 4194304 or more",
                 (bytes, it) -> it.adviceIf(

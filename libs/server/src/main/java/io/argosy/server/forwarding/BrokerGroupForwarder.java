@@ -78,13 +78,13 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      */
     public BrokerGroupForwarder(ClientPortTls tls, LongSupplier nanoClock) {
         this.channels = new PeerChannels(address -> {
-            NettyChannelBuilder channel = PeerEndpoints.channel(address, RESPONSE_BYTES_MAX);
+            NettyChannelBuilder channel = PeerEndpoints.channelBuilder(address, RESPONSE_BYTES_MAX);
             tls.configureChannel(channel);
             return channel;
         });
         this.nanoClock = nanoClock;
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
-            methods.put(method, MarshallerOverrides.raw(method.descriptor()));
+            methods.put(method, MarshallerOverrides.withRawBytesMarshaller(method.descriptor()));
         }
     }
 
@@ -135,7 +135,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         boolean route =
                 call.method() == ClientRpcMethod.QUERY_ROUTE || call.method() == ClientRpcMethod.QUERY_ASSIGNMENT;
         return call.connection()
-                .shareOf(route ? routePermits : callPermits, call.identity().user());
+                .perCallerBudgetOf(
+                        route ? routePermits : callPermits, call.identity().user());
     }
 
     /** Rejects a call after one second, to slow down RocketMQ's Rust clients, which retry after a millisecond. */
@@ -169,11 +170,14 @@ public final class BrokerGroupForwarder implements AutoCloseable {
          * Whether each replica that is tried gets only a fraction of the time left until the call's deadline, so that
          * time remains for the next replica.
          */
-        private final boolean splitsDeadline;
+        private final boolean splitsDeadlineAcrossReplicas;
 
         ForwardedCall(
-                IncomingCall call, Iterator<Replica> replicas, Optional<Runnable> fallback, boolean splitsDeadline) {
-            this.splitsDeadline = splitsDeadline;
+                IncomingCall call,
+                Iterator<Replica> replicas,
+                Optional<Runnable> fallback,
+                boolean splitsDeadlineAcrossReplicas) {
+            this.splitsDeadlineAcrossReplicas = splitsDeadlineAcrossReplicas;
             this.call = call;
             this.replicas = replicas;
             this.fallback = fallback;
@@ -186,10 +190,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                     .newCall(
                             methods.get(call.method()),
                             CallOptions.DEFAULT.withDeadlineAfter(
-                                    splitsDeadline ? leftNanos / ATTEMPT_TIMEOUT_DIVISOR : leftNanos,
+                                    splitsDeadlineAcrossReplicas ? leftNanos / ATTEMPT_TIMEOUT_DIVISOR : leftNanos,
                                     TimeUnit.NANOSECONDS));
             ResponseRelay responses = new ResponseRelay(this, upstreamCall);
-            upstreamCall.start(responses, call.headers().toMetadata(call.encrypted()));
+            upstreamCall.start(responses, call.headers().toMetadata(call.isEncrypted()));
             call.onCancel(() -> upstreamCall.cancel("the client is gone", null));
             call.onReady(responses::resumeReading);
             upstreamCall.request(1);
@@ -200,7 +204,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         void onEnded(Status status, boolean answered) {
             boolean isSilent = !answered
                     && !call.cancelled()
-                    && (splitsDeadline ? !status.isOk() : status.getCode() == Status.Code.UNAVAILABLE);
+                    && (splitsDeadlineAcrossReplicas ? !status.isOk() : status.getCode() == Status.Code.UNAVAILABLE);
             if (isSilent && replicas.hasNext()) {
                 tryNextReplica();
                 return;

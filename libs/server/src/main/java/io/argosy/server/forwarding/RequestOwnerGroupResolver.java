@@ -25,10 +25,10 @@ import java.util.function.Predicate;
  * and transaction belongs to exactly one.
  *
  * @param topic the request's topic, or empty if it has none
- * @param ownerMatcher tests whether the request refers to the broker group with the given name; always false if the request
+ * @param ownerGroupMatcher tests whether the request refers to the broker group with the given name; always false if the request
  *     refers to no broker group
  */
-public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMatcher) {
+public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerGroupMatcher) {
 
     private static final RequestOwnerGroupResolver UNKNOWN = new RequestOwnerGroupResolver("", group -> false);
 
@@ -39,7 +39,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
     public static RequestOwnerGroupResolver of(IncomingCall call) {
         RequestOwnerGroupResolver of = of(call.method(), call.request());
         // The topic name in a send request does not include the client's namespace yet.
-        return new RequestOwnerGroupResolver(Namespaces.join(call.namespace(), of.topic), of.ownerMatcher);
+        return new RequestOwnerGroupResolver(Namespaces.join(call.namespace(), of.topic), of.ownerGroupMatcher);
     }
 
     public static RequestOwnerGroupResolver of(ClientRpcMethod method, ByteString request) {
@@ -69,14 +69,14 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
         }
         Optional<MessageQueue> queue = field(request, "message_queue", MessageQueue.class);
         if (queue.isPresent()) {
-            return queue(queue.get());
+            return ofQueue(queue.get());
         }
         Resource topic = field(request, "topic", Resource.class).orElse(Resource.getDefaultInstance());
         return field(request, "receipt_handle", String.class)
                 .map(handle -> ofReceiptHandle(topic, handle))
                 .or(() -> field(request, "transaction_id", String.class)
                         .or(() -> field(request, "recall_handle", String.class))
-                        .map(handle -> ofPendingHandle(topic, handle)))
+                        .map(handle -> ofPendingMessageHandle(topic, handle)))
                 .orElseGet(() -> ofAnyGroup(topic));
     }
 
@@ -95,7 +95,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
      * Returns a resolver that selects the broker group that owns the queue. The owner is found through the queue's
      * broker name, which is the name of either a broker group or one of its replicas.
      */
-    private static RequestOwnerGroupResolver queue(MessageQueue queue) {
+    private static RequestOwnerGroupResolver ofQueue(MessageQueue queue) {
         String broker = queue.getBroker().getName();
         return new RequestOwnerGroupResolver(
                 queue.getTopic().getName(), group -> broker.equals(group) || broker.startsWith(group + "/"));
@@ -107,14 +107,16 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
                 topic.getName(), group -> mark != 0 && mark == HandleBrokerGroupParser.groupHash(group));
     }
 
-    private static RequestOwnerGroupResolver ofPendingHandle(Resource topic, String handle) {
-        Optional<String> origin = HandleBrokerGroupParser.groupOfPendingHandle(handle);
+    private static RequestOwnerGroupResolver ofPendingMessageHandle(Resource topic, String handle) {
+        Optional<String> origin = HandleBrokerGroupParser.groupOfPendingMessageHandle(handle);
         return new RequestOwnerGroupResolver(topic.getName(), group -> origin.equals(Optional.of(group)));
     }
 
     /** Returns the broker group that the request refers to, or empty if there is none or it no longer exists. */
     public Optional<BrokerGroup> referencedGroup(List<BrokerGroup> groups) {
-        return groups.stream().filter(group -> ownerMatcher.test(group.name())).findFirst();
+        return groups.stream()
+                .filter(group -> ownerGroupMatcher.test(group.name()))
+                .findFirst();
     }
 
     /**
@@ -123,7 +125,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
      * topic, or any other.
      */
     public Optional<BrokerGroup> resolve(RouteSource routes) {
-        List<BrokerGroup> groups = routes.groups();
+        List<BrokerGroup> groups = routes.routedGroupNames();
         if (groups.size() <= 1) {
             return groups.stream().findFirst();
         }
@@ -131,7 +133,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
                 .or(() -> preferredGroup(routes.placements(topic).stream()
                         .map(TopicQueues::group)
                         .toList()))
-                .or(() -> RouteEncoder.autoCreateGroup(topic, groups).filter(BrokerGroup::available))
+                .or(() -> RouteEncoder.brokerGroupForNewTopic(topic, groups).filter(BrokerGroup::available))
                 .or(() -> preferredGroup(groups));
     }
 

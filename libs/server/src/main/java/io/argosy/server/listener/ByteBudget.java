@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ByteBudget {
 
     /** The largest reservation that counts as small. A quarter of the limit is set aside for small ones. */
-    public static final int SMALL_BYTES_MAX = 64 << 10;
+    public static final int SMALL_RESERVATION_BYTES_MAX = 64 << 10;
 
     private final Pool pool;
     private final boolean isPerCaller;
@@ -74,7 +74,7 @@ public final class ByteBudget {
      * Creates an instance that tracks the memory of one caller, such as a connection, within the same overall limit.
      * Bytes must be released through the instance that reserved them.
      */
-    public ByteBudget newShare() {
+    public ByteBudget newPerCallerBudget() {
         return new ByteBudget(pool, true);
     }
 
@@ -89,7 +89,7 @@ public final class ByteBudget {
             return this;
         }
         ByteBudget known = pool.budgetsByUser.get(user);
-        return known != null ? known : pool.budgetsByUser.computeIfAbsent(user, first -> newShare());
+        return known != null ? known : pool.budgetsByUser.computeIfAbsent(user, first -> newPerCallerBudget());
     }
 
     /**
@@ -103,8 +103,8 @@ public final class ByteBudget {
         long now;
         do {
             now = pool.usedBytes.get();
-            long limit = bytes <= SMALL_BYTES_MAX ? pool.bytesMax : pool.bytesMax - pool.bytesMax / 4;
-            if ((now > 0 && now + bytes > limit) || exceedsShare(bytes, now)) {
+            long limit = bytes <= SMALL_RESERVATION_BYTES_MAX ? pool.bytesMax : pool.bytesMax - pool.bytesMax / 4;
+            if ((now > 0 && now + bytes > limit) || exceedsPerCallerLimit(bytes, now)) {
                 return false;
             }
         } while (!pool.usedBytes.compareAndSet(now, now + bytes));
@@ -112,10 +112,10 @@ public final class ByteBudget {
         return true;
     }
 
-    private boolean exceedsShare(long bytes, long usedBytes) {
+    private boolean exceedsPerCallerLimit(long bytes, long usedBytes) {
         long own = callerBytes.get();
         long free = pool.bytesMax - usedBytes - bytes;
-        long allowed = bytes > SMALL_BYTES_MAX
+        long allowed = bytes > SMALL_RESERVATION_BYTES_MAX
                 ? free
                 : Math.min(free + pool.bytesMax / 4, pool.bytesMax / 2 + pool.bytesMax / 16);
         return isPerCaller && own > 0 && own + bytes > allowed;
@@ -127,7 +127,7 @@ public final class ByteBudget {
      *
      * @return false if the data still does not fit, in which case the call must be aborted
      */
-    boolean reserveUnsolicited(long bytes) {
+    boolean tryReserveAlreadyReceivedBytes(long bytes) {
         long tolerated = pool.bytesMax + pool.bytesMax / 4;
         if (pool.usedBytes.get() + bytes > tolerated || callerBytes.get() + bytes > tolerated / 2) {
             return false;
@@ -158,24 +158,25 @@ public final class ByteBudget {
     /** Returns whether the overall memory limit or this caller's own limit is reached. */
     public boolean isFull() {
         long usedBytes = pool.usedBytes.get();
-        return usedBytes >= pool.bytesMax || exceedsShare(1, usedBytes);
+        return usedBytes >= pool.bytesMax || exceedsPerCallerLimit(1, usedBytes);
     }
 
     /**
      * Returns whether the user or connection that this instance represents has reached its per-caller memory limit.
      * Always false if that caller has reserved nothing, even if the overall limit is reached.
      */
-    public boolean isShareUsedUp() {
-        return exceedsShare(1, pool.usedBytes.get());
+    public boolean isPerCallerLimitReached() {
+        return exceedsPerCallerLimit(1, pool.usedBytes.get());
     }
 
     /**
      * Suggests how many bytes one operation should use now, without reserving them. The result is {@code wanted},
-     * capped at the free memory divided by {@code parts}. That cap is at least {@link #SMALL_BYTES_MAX}.
+     * capped at the free memory divided by {@code parts}. That cap is at least {@link #SMALL_RESERVATION_BYTES_MAX}.
      */
-    public long suggestedBytes(long wanted, int parts) {
+    public long suggestedReservationBytes(long wanted, int parts) {
         return Math.max(
-                Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.bytesMax - pool.usedBytes.get()) / parts));
+                Math.min(wanted, SMALL_RESERVATION_BYTES_MAX),
+                Math.min(wanted, (pool.bytesMax - pool.usedBytes.get()) / parts));
     }
 
     /** Returns the number of bytes that all users and connections together have reserved. */
@@ -184,7 +185,7 @@ public final class ByteBudget {
     }
 
     /** Returns the maximum number of bytes that all users and connections together may reserve. */
-    public long max() {
+    public long capacityBytes() {
         return pool.bytesMax;
     }
 

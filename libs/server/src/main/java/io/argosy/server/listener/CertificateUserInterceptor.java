@@ -19,12 +19,12 @@ final class CertificateUserInterceptor implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         ClientConnection connection = ClientConnection.of(call);
-        if (!connection.isServer()) {
+        if (!connection.isPeerServer()) {
             headers.discardAll(ClientHeaders.CERTIFICATE_USER);
             headers.discardAll(ClientHeaders.CERT_ISSUED_MILLIS);
             if (!connection.user().isEmpty()) {
                 headers.put(ClientHeaders.CERTIFICATE_USER, connection.user());
-                headers.put(ClientHeaders.CERT_ISSUED_MILLIS, connection.userSinceMillis());
+                headers.put(ClientHeaders.CERT_ISSUED_MILLIS, connection.certificateIssuedMillis());
             }
         }
         // Older servers forward calls without saying whether the original client is on another machine, so assume that
@@ -33,7 +33,7 @@ final class CertificateUserInterceptor implements ServerInterceptor {
                 || (headers.containsKey(ClientHeaders.FORWARDED) && !headers.containsKey(ClientHeaders.REMOTE))) {
             headers.put(ClientHeaders.REMOTE, Boolean.toString(true));
         }
-        if (!connection.isMaybeServer()) {
+        if (!connection.isPeerPossiblyServer()) {
             headers.discardAll(ClientHeaders.FORWARDED);
         }
         return next.startCall(call, headers);

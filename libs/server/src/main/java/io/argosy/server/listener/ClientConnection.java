@@ -24,11 +24,11 @@ public final class ClientConnection {
      * The time after which the stream of an unauthenticated caller is aborted. It is long enough for any request
      * handler to first tell the caller why it is rejected.
      */
-    private static final Duration UNAUTHENTICATED_STREAM_MAX = Duration.ofSeconds(40);
+    private static final Duration UNAUTHENTICATED_STREAM_TIMEOUT = Duration.ofSeconds(40);
 
     private final ClientLimits limits;
     /** Maps each server-wide memory limit to the object that tracks this connection's usage of that limit. */
-    private final Map<ByteBudget, ByteBudget> budgetShares = new ConcurrentHashMap<>();
+    private final Map<ByteBudget, ByteBudget> connectionBudgetsByServerBudget = new ConcurrentHashMap<>();
 
     private final UnreadResponseCounter unread;
     private final @Nullable RequestFlowController flowController;
@@ -39,9 +39,9 @@ public final class ClientConnection {
     private volatile String address = "";
     private volatile boolean remote = true;
     private volatile String user = "";
-    private volatile long userSinceMillis;
-    private volatile boolean server;
-    private volatile boolean maybeServer;
+    private volatile long certificateIssuedMillis;
+    private volatile boolean peerIsServer;
+    private volatile boolean peerMayBeServer;
     private volatile boolean encrypted;
 
     /**
@@ -54,10 +54,10 @@ public final class ClientConnection {
     ClientConnection(ClientLimits limits, @Nullable RequestFlowController flowController, Runnable enableLargeFrames) {
         this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
-        this.unread = new UnreadResponseCounter(limits.endedStreamBudget());
+        this.unread = new UnreadResponseCounter(limits.unreadResponseStreamBudget());
         this.flowController = flowController;
         if (flowController != null) {
-            budgetShares.put(limits.requestBudget(), flowController.connectionBudget());
+            connectionBudgetsByServerBudget.put(limits.requestBudget(), flowController.connectionBudget());
         }
     }
 
@@ -107,7 +107,7 @@ public final class ClientConnection {
      * Returns gRPC call attributes with this connection and the client's address, so that a request that did not arrive
      * over HTTP/2 can be handled as a gRPC call.
      */
-    public Attributes attributes(SocketAddress client) {
+    public Attributes grpcCallAttributes(SocketAddress client) {
         return Attributes.newBuilder()
                 .set(KEY, this)
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client)
@@ -120,21 +120,21 @@ public final class ClientConnection {
     }
 
     /** Returns when the client certificate was issued, in epoch milliseconds. */
-    public long userSinceMillis() {
-        return userSinceMillis;
+    public long certificateIssuedMillis() {
+        return certificateIssuedMillis;
     }
 
     /** Returns whether the peer is another server of the cluster, which forwards its clients' calls. */
-    boolean isServer() {
-        return server;
+    boolean isPeerServer() {
+        return peerIsServer;
     }
 
     /**
      * Returns whether the peer may be another server of the cluster. Servers are identified by their client
      * certificates, so if this port does not request certificates, the result is true for every TLS peer.
      */
-    boolean isMaybeServer() {
-        return maybeServer;
+    boolean isPeerPossiblyServer() {
+        return peerMayBeServer;
     }
 
     public boolean encrypted() {
@@ -152,9 +152,9 @@ public final class ClientConnection {
     void recordPeerIdentity(String whose, long sinceMillis, boolean isServer, boolean isMaybeServer) {
         encrypted = true;
         user = whose;
-        userSinceMillis = sinceMillis;
-        server = isServer;
-        maybeServer = isMaybeServer;
+        certificateIssuedMillis = sinceMillis;
+        peerIsServer = isServer;
+        peerMayBeServer = isMaybeServer;
     }
 
     /** Returns the limits that all clients of this server share. */
@@ -166,7 +166,7 @@ public final class ClientConnection {
      * Registers a listener that learns the size of a unary call's request before the request is read, so that memory
      * can be reserved for a large one first. Call this only while the call is starting.
      *
-     * @return the call's stream ID, for {@link #reset}
+     * @return the call's stream ID, for {@link #resetStream}
      */
     public int watchRequestSize(RequestSizeListener request) {
         return flowController == null ? 0 : flowController.watchRequestSize(request);
@@ -193,8 +193,10 @@ public final class ClientConnection {
      * Returns the object through which the user named {@code caller} reserves memory within a server-wide memory limit.
      * If the name is empty, usage is tracked for this connection instead.
      */
-    public ByteBudget shareOf(ByteBudget budget, String caller) {
-        return caller.isEmpty() ? budgetShares.computeIfAbsent(budget, ByteBudget::newShare) : budget.forUser(caller);
+    public ByteBudget perCallerBudgetOf(ByteBudget budget, String caller) {
+        return caller.isEmpty()
+                ? connectionBudgetsByServerBudget.computeIfAbsent(budget, ByteBudget::newPerCallerBudget)
+                : budget.forUser(caller);
     }
 
     /**
@@ -204,7 +206,7 @@ public final class ClientConnection {
     public void chargeMemoryTo(String caller) {
         allowDecompression(caller);
         if (flowController != null) {
-            flowController.chargeMemoryTo(shareOf(limits.requestBudget(), caller));
+            flowController.chargeMemoryTo(perCallerBudgetOf(limits.requestBudget(), caller));
         }
     }
 
@@ -225,9 +227,9 @@ public final class ClientConnection {
      * HTTP/2 flow-control window, and the stream is {@link #startAbortTimer aborted} after a time limit. Call this only
      * while the stream is starting.
      */
-    public void restrictStream() {
+    public void limitUnauthenticatedStream() {
         if (flowController != null) {
-            flowController.restrictStream(UNAUTHENTICATED_STREAM_MAX);
+            flowController.limitMessageSizeAndLifetime(UNAUTHENTICATED_STREAM_TIMEOUT);
         }
     }
 
@@ -243,7 +245,7 @@ public final class ClientConnection {
     }
 
     /** Resets a call's stream and discards any data in flight. Does nothing if the call has ended. */
-    public void reset(int stream) {
+    public void resetStream(int stream) {
         if (flowController != null) {
             flowController.reset(stream);
         }
@@ -275,7 +277,7 @@ public final class ClientConnection {
         if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {
             return;
         }
-        ByteBudget share = shareOf(limits.largeFrameBudget(), caller);
+        ByteBudget share = perCallerBudgetOf(limits.largeFrameBudget(), caller);
         if (share.tryReserve(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX)) {
             hasLargeFrames = true;
             onClosed(() -> share.release(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX));
@@ -295,7 +297,7 @@ public final class ClientConnection {
     }
 
     void onReady(@Nullable SocketAddress client, @Nullable SocketAddress here) {
-        address = client instanceof InetSocketAddress from ? HostPortFormat.text(from) : "";
+        address = client instanceof InetSocketAddress from ? HostPortFormat.format(from) : "";
         remote = isRemote(client, here);
         if (flowController == null) {
             return;

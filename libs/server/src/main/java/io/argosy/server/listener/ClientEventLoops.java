@@ -16,9 +16,9 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
  */
 final class ClientEventLoops {
 
-    private static final EventLoopGroup ACCEPTOR = group("grpc-client-accept", 1);
-    private static final EventLoopGroup WORKERS =
-            group("grpc-client-port", Math.max(2, Runtime.getRuntime().availableProcessors()));
+    private static final EventLoopGroup ACCEPTOR = newEventLoopGroup("grpc-client-accept", 1);
+    private static final EventLoopGroup WORKERS = newEventLoopGroup(
+            "grpc-client-port", Math.max(2, Runtime.getRuntime().availableProcessors()));
 
     private ClientEventLoops() {}
 
@@ -28,7 +28,7 @@ final class ClientEventLoops {
                 .channelType(Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
     }
 
-    private static EventLoopGroup group(String name, int threads) {
+    private static EventLoopGroup newEventLoopGroup(String name, int threads) {
         return new MultiThreadIoEventLoopGroup(
                 threads,
                 new DefaultThreadFactory(name, true),

@@ -15,10 +15,10 @@ public final class ClientLimits {
      * memory limit, whichever is smaller. The fraction is small because real usage is several times higher. Data is
      * copied during processing, and other replicas forward requests too.
      */
-    private static final int MEMORY_DIVISOR = 8;
+    private static final int MEMORY_TO_BUDGET_DIVISOR = 8;
 
     /** The lowest memory limit for requests and for responses: enough for two requests of the maximum size. */
-    private static final long BYTES_MIN = 2L * ClientListenerFactory.REQUEST_BYTES_MAX;
+    private static final long BUDGET_BYTES_MIN = 2L * ClientListenerFactory.REQUEST_BYTES_MAX;
 
     /**
      * The maximum number of requests that may wait for memory. Each waiting request already buffers one HTTP/2
@@ -27,31 +27,31 @@ public final class ClientLimits {
     private static final int REQUESTS_WAITING_MAX = 256;
 
     private final ByteBudget requestBudget;
-    private final ByteBudget responses;
+    private final ByteBudget responseBudget;
     private final ByteBudget unauthenticatedBudget;
     private final ByteBudget sessionBudget;
     private final ByteBudget anonymousSessionBudget;
-    private final ByteBudget endedStreamBudget;
+    private final ByteBudget unreadResponseStreamBudget;
     private final ByteBudget largeFrameBudget;
-    private final IncompleteRequestLimiter callsOnProbation = new IncompleteRequestLimiter();
+    private final IncompleteRequestLimiter incompleteRequestLimiter = new IncompleteRequestLimiter();
     private final ConnectionLimit connections;
-    private final PerAddressConnectionLimit addresses;
+    private final PerAddressConnectionLimit perAddressLimit;
     private volatile BiConsumer<String, String> rejectedSendCounter = (method, reason) -> {};
 
     private ClientLimits(
             long requestBytesMax,
             long responseBytesMax,
             ConnectionLimit connections,
-            PerAddressConnectionLimit addresses) {
+            PerAddressConnectionLimit perAddressLimit) {
         this.requestBudget = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
-        this.unauthenticatedBudget = requestBudget.newShare();
+        this.unauthenticatedBudget = requestBudget.newPerCallerBudget();
         this.sessionBudget = new ByteBudget(requestBytesMax, 0);
-        this.anonymousSessionBudget = sessionBudget.newShare();
-        this.endedStreamBudget = new ByteBudget(responseBytesMax, 0);
+        this.anonymousSessionBudget = sessionBudget.newPerCallerBudget();
+        this.unreadResponseStreamBudget = new ByteBudget(responseBytesMax, 0);
         this.largeFrameBudget = new ByteBudget(requestBytesMax / 2, 0);
-        this.responses = new ByteBudget(responseBytesMax, Integer.MAX_VALUE);
+        this.responseBudget = new ByteBudget(responseBytesMax, Integer.MAX_VALUE);
         this.connections = connections;
-        this.addresses = addresses;
+        this.perAddressLimit = perAddressLimit;
     }
 
     /**
@@ -71,11 +71,11 @@ public final class ClientLimits {
      */
     public static ClientLimits ofProcess(int connectionBytes, int connectionsPerAddress) {
         long heapBytes = Runtime.getRuntime().maxMemory();
-        long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_DIVISOR;
+        long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_TO_BUDGET_DIVISOR;
         int connections = (int) Math.min(Integer.MAX_VALUE, heapBytes / connectionBytes);
         return new ClientLimits(
-                Math.max(BYTES_MIN, bytes),
-                Math.max(BYTES_MIN, bytes),
+                Math.max(BUDGET_BYTES_MIN, bytes),
+                Math.max(BUDGET_BYTES_MIN, bytes),
                 new ConnectionLimit(connections, FileDescriptorCounter.ofProcess(), System::nanoTime),
                 new PerAddressConnectionLimit(connectionsPerAddress, System::nanoTime));
     }
@@ -95,8 +95,8 @@ public final class ClientLimits {
     }
 
     /** A response counts against this memory limit from before its data is loaded until the client has read it. */
-    public ByteBudget responses() {
-        return responses;
+    public ByteBudget responseBudget() {
+        return responseBudget;
     }
 
     /**
@@ -124,8 +124,8 @@ public final class ClientLimits {
      * Returns the memory limit for finished calls whose response the client has not read yet. Each such call keeps its
      * HTTP/2 stream in memory; see {@link UnreadResponseCounter}.
      */
-    ByteBudget endedStreamBudget() {
-        return endedStreamBudget;
+    ByteBudget unreadResponseStreamBudget() {
+        return unreadResponseStreamBudget;
     }
 
     /** Returns the memory limit for partly received HTTP/2 frames on connections with a raised frame size. */
@@ -133,24 +133,24 @@ public final class ClientLimits {
         return largeFrameBudget;
     }
 
-    IncompleteRequestLimiter callsOnProbation() {
-        return callsOnProbation;
+    IncompleteRequestLimiter incompleteRequestLimiter() {
+        return incompleteRequestLimiter;
     }
 
     ConnectionLimit connections() {
         return connections;
     }
 
-    PerAddressConnectionLimit addresses() {
-        return addresses;
+    PerAddressConnectionLimit perAddressLimit() {
+        return perAddressLimit;
     }
 
     /**
      * Closes client connections if the process needs their file descriptors. Call this about once per second, from any
      * thread.
      */
-    public void enforce() {
-        connections.enforce();
+    public void closeExcessConnections() {
+        connections.closeExcessConnections();
     }
 
     /** Sets the counter that receives the method and the reason from {@link #countRejectedSend}. */
@@ -175,14 +175,14 @@ public final class ClientLimits {
         gauges.add(
                 "argosy.client.request.bytes.max",
                 "Memory limit for client requests in flight: an eighth of the heap",
-                requestBudget::max);
+                requestBudget::capacityBytes);
         gauges.add(
                 "argosy.client.answer.bytes",
                 "Memory used by responses that clients have not read yet",
-                responses::usedBytes);
+                responseBudget::usedBytes);
         gauges.add(
                 "argosy.client.answer.bytes.max",
                 "Memory limit for unread responses: an eighth of the heap",
-                responses::max);
+                responseBudget::capacityBytes);
     }
 }

@@ -36,11 +36,11 @@ public final class ClientListenerFactory {
      * The largest message that fits into the initial HTTP/2 flow-control window. A client can send that much before the
      * server has reserved memory for it.
      */
-    public static final int UNSOLICITED_BYTES_MAX =
+    public static final int INITIAL_WINDOW_MESSAGE_BYTES_MAX =
             RequestFlowController.WINDOW_BYTES - RequestFlowController.MESSAGE_HEADER_BYTES;
 
     /** The time limit for receiving the request of an unauthenticated caller. */
-    public static final Duration UNAUTHENTICATED_REQUEST_MAX = Duration.ofSeconds(5);
+    public static final Duration UNAUTHENTICATED_REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * The request size above which gRPC aborts the call, to bound memory use. The server's own request size limit is
@@ -53,15 +53,15 @@ public final class ClientListenerFactory {
      * disconnected for pinging too often. The Argosy client pings every 10 s, RocketMQ's C++ client every 60 s while
      * idle, and its Java client every 300 s.
      */
-    private static final long PERMITTED_PING_SECONDS = PeerEndpoints.PERMITTED_PING_SECONDS;
+    private static final long PERMITTED_PING_INTERVAL_SECONDS = PeerEndpoints.PERMITTED_PING_INTERVAL_SECONDS;
 
     /**
      * The interval at which the server sends keepalive pings to clients. Without pings, the connection of a client
      * whose host has disappeared would never close.
      */
-    private static final long PING_SECONDS = 60;
+    private static final long PING_INTERVAL_SECONDS = 60;
 
-    private static final long PING_RESPONSE_SECONDS = 20;
+    private static final long PING_TIMEOUT_SECONDS = 20;
 
     /**
      * The gRPC logger that prints a stack trace for every broken connection. It is silenced because anyone can send
@@ -97,12 +97,12 @@ public final class ClientListenerFactory {
      * Applies strict limits on request size and arrival time to a gRPC service that anyone may call without
      * authentication. The service must respond immediately.
      */
-    public static ServerServiceDefinition withSmallRequests(BindableService service) {
+    public static ServerServiceDefinition withUnauthenticatedRequestLimits(BindableService service) {
         return ServerInterceptors.intercept(service, new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                ClientConnection.of(call).restrictStream();
+                ClientConnection.of(call).limitUnauthenticatedStream();
                 return next.startCall(call, headers);
             }
         });
@@ -122,14 +122,14 @@ public final class ClientListenerFactory {
         return GzipRequestDecompressor.install(NetworkBuffers.configure(builder))
                 .directExecutor()
                 .protocolNegotiator(new ClientProtocolNegotiator(tls, limits, second))
-                .withOption(RECVBUF_ALLOCATOR, new ConnectionAcceptThrottle(limits.connections()::checkedCount))
+                .withOption(RECVBUF_ALLOCATOR, new ConnectionAcceptThrottle(limits.connections()::completedLimitChecks))
                 .addTransportFilter(new ConnectionLifecycleFilter(tls))
                 .intercept(new CertificateUserInterceptor())
                 .flowControlWindow(RequestFlowController.WINDOW_BYTES)
                 .maxInboundMessageSize(INBOUND_BYTES_MAX)
-                .permitKeepAliveTime(PERMITTED_PING_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveTime(PERMITTED_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
-                .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTimeout(PING_RESPONSE_SECONDS, TimeUnit.SECONDS);
+                .keepAliveTime(PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

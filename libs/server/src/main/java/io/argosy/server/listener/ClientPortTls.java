@@ -39,10 +39,10 @@ public final class ClientPortTls {
     private final PeerTls peers;
     private final Optional<SelfSignedCertificate> selfSigned;
     private volatile ActiveCertificate active;
-    private List<String> loadedFiles;
+    private List<String> pemFileContents;
 
     /** The error from the last attempt to reload the certificate files, or empty if that attempt succeeded. */
-    private String problem = "";
+    private String lastReloadError = "";
 
     /**
      * How long before its expiry a certificate is reported as due for renewal, which leaves time to fix a failing
@@ -54,7 +54,7 @@ public final class ClientPortTls {
      * A short-lived certificate is reported as due for renewal in the last fifth of its lifetime. Renewal tools
      * normally replace it before then.
      */
-    private static final int RENEWAL_DIVISOR = 5;
+    private static final int RENEWAL_LIFETIME_DIVISOR = 5;
 
     /**
      * The TLS context that new connections use, with the expiry and renewal times of its certificate chain.
@@ -69,8 +69,8 @@ public final class ClientPortTls {
         this.tlsConfig = tlsConfig;
         this.peers = peers;
         this.selfSigned = selfSigned;
-        this.loadedFiles = loadedFiles();
-        this.active = active(loadedFiles);
+        this.pemFileContents = pemFileContents();
+        this.active = active(pemFileContents);
     }
 
     /**
@@ -112,30 +112,30 @@ public final class ClientPortTls {
      */
     public synchronized void reload() {
         try {
-            List<String> now = loadedFiles();
-            if (!now.equals(loadedFiles)) {
-                loadedFiles = now;
+            List<String> now = pemFileContents();
+            if (!now.equals(pemFileContents)) {
+                pemFileContents = now;
                 active = active(now);
                 log.info("loaded the changed certificates for clients, the first one expires at={}", active.expiresAt);
             }
-            problem = "";
+            lastReloadError = "";
         } catch (IOException e) {
-            if (!problem.equals(e.toString())) {
-                problem = e.toString();
+            if (!lastReloadError.equals(e.toString())) {
+                lastReloadError = e.toString();
                 log.warn("the changed certificates for clients cannot be used, the previous ones stay in effect", e);
             }
         }
     }
 
     /** Reads the certificate, key and CA files that are configured, in that order. */
-    private List<String> loadedFiles() throws IOException {
+    private List<String> pemFileContents() throws IOException {
         List<String> texts = new ArrayList<>();
         if (tlsConfig.files().isPresent()) {
-            texts.add(PemFiles.text(tlsConfig.files().get().certificateChain()));
-            texts.add(PemFiles.text(tlsConfig.files().get().key()));
+            texts.add(PemFiles.readText(tlsConfig.files().get().certificateChain()));
+            texts.add(PemFiles.readText(tlsConfig.files().get().key()));
         }
         if (tlsConfig.caFile().isPresent()) {
-            texts.add(PemFiles.text(tlsConfig.caFile().get()));
+            texts.add(PemFiles.readText(tlsConfig.caFile().get()));
         }
         return texts;
     }
@@ -143,7 +143,7 @@ public final class ClientPortTls {
     private ActiveCertificate active(List<String> texts) throws SSLException {
         try {
             PemFiles.Content content = tlsConfig.files().isPresent()
-                    ? tlsConfig.files().get().content(texts.get(0), texts.get(1))
+                    ? tlsConfig.files().get().parseContent(texts.get(0), texts.get(1))
                     : selfSigned
                             .map(made -> new PemFiles.Content(List.of(made.certificate()), made.key()))
                             .orElseThrow();
@@ -151,11 +151,11 @@ public final class ClientPortTls {
             GrpcSslContexts.configure(ssl).protocols(PROTOCOLS);
             if (tlsConfig.caFile().isPresent()) {
                 peers.requestClientCerts(
-                        ssl, PemCodec.certificates(tlsConfig.caFile().get(), texts.get(texts.size() - 1)));
+                        ssl, PemCodec.parseCertificates(tlsConfig.caFile().get(), texts.get(texts.size() - 1)));
             }
             return new ActiveCertificate(
                     ssl.build(),
-                    earliestTime(content, ClientPortTls::end),
+                    earliestTime(content, ClientPortTls::expiryTime),
                     earliestTime(content, ClientPortTls::renewalTime));
         } catch (GeneralSecurityException e) {
             throw new SSLException(e.getMessage(), e);
@@ -166,14 +166,14 @@ public final class ClientPortTls {
         return content.chain().stream().map(time).min(Instant::compareTo).orElseThrow();
     }
 
-    private static Instant end(X509Certificate certificate) {
+    private static Instant expiryTime(X509Certificate certificate) {
         return certificate.getNotAfter().toInstant();
     }
 
     private static Instant renewalTime(X509Certificate certificate) {
-        Instant end = end(certificate);
+        Instant end = expiryTime(certificate);
         Duration lastPart =
-                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(RENEWAL_DIVISOR);
+                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(RENEWAL_LIFETIME_DIVISOR);
         return end.minus(lastPart.compareTo(RENEWAL_LEAD_TIME) < 0 ? lastPart : RENEWAL_LEAD_TIME);
     }
 
@@ -184,16 +184,16 @@ public final class ClientPortTls {
 
     /** Returns whether plaintext connections are rejected. */
     boolean isRequired() {
-        return tlsConfig.clients() == TlsUse.REQUIRED;
+        return tlsConfig.clientTlsUse() == TlsUse.REQUIRED;
     }
 
     /** Returns the TLS status for the admin API. */
     public EncryptionInfo describe(Instant now) {
         return EncryptionInfo.newBuilder()
-                .setPeersRequired(tlsConfig.peers() == TlsUse.REQUIRED)
+                .setPeersRequired(tlsConfig.peerTlsUse() == TlsUse.REQUIRED)
                 .setClientsRequired(isRequired())
-                .setCertificateSeconds(seconds(now, active.expiresAt))
-                .setRenewSeconds(seconds(now, active.renewAt))
+                .setCertificateSeconds(secondsBetween(now, active.expiresAt))
+                .setRenewSeconds(secondsBetween(now, active.renewAt))
                 .addAllClusterSecrets(peers.secretFingerprints())
                 .build();
     }
@@ -202,20 +202,20 @@ public final class ClientPortTls {
         gauges.add(
                 "argosy.client.certificate.seconds",
                 "Time until the certificate of the client port expires; negative once it has expired",
-                () -> seconds(clock.instant(), active.expiresAt));
+                () -> secondsBetween(clock.instant(), active.expiresAt));
         gauges.add(
                 "argosy.client.certificate.renew.seconds",
                 "Time until that certificate is due for renewal; negative once it is overdue",
-                () -> seconds(clock.instant(), active.renewAt));
+                () -> secondsBetween(clock.instant(), active.renewAt));
     }
 
-    private static long seconds(Instant now, Instant then) {
+    private static long secondsBetween(Instant now, Instant then) {
         return Duration.between(now, then).toSeconds();
     }
 
     /** Returns the user named in the client certificate, or empty if the client presented none. */
-    Optional<String> user(SSLSession session) {
-        return tlsConfig.caFile().isPresent() ? peers.user(session) : Optional.empty();
+    Optional<String> certificateUser(SSLSession session) {
+        return tlsConfig.caFile().isPresent() ? peers.certificateUserName(session) : Optional.empty();
     }
 
     /**
@@ -230,12 +230,12 @@ public final class ClientPortTls {
      * Returns whether the caller in this TLS session is another server of the cluster, rather than a client. Servers
      * connect to the client port to forward calls.
      */
-    boolean isServer(SSLSession session) {
-        return tlsConfig.caFile().isPresent() && peers.isServer(session);
+    boolean isPeerServer(SSLSession session) {
+        return tlsConfig.caFile().isPresent() && peers.isClusterServer(session);
     }
 
     /** Configures TLS on a channel to another server's client port. */
     public void configureChannel(NettyChannelBuilder channel) {
-        peers.applyToClientPortChannel(channel);
+        peers.enableTlsToClientPort(channel);
     }
 }

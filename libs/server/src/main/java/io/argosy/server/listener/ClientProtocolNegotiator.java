@@ -1,6 +1,6 @@
 package io.argosy.server.listener;
 
-import static io.argosy.server.listener.ConnectionLifecycleFilter.issuedMillis;
+import static io.argosy.server.listener.ConnectionLifecycleFilter.certificateIssuedMillis;
 import static java.util.Objects.requireNonNull;
 
 import io.argosy.wire.grpc.Http2FrameSizeUpgrade;
@@ -38,7 +38,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
     private final ClientPortTls serverTls;
     private final ClientLimits limits;
     private final Optional<NonGrpcProtocol> nonGrpcProtocol;
-    private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
+    private final ProtocolNegotiator plaintextNegotiator = InternalProtocolNegotiators.serverPlaintext();
 
     /**
      * Creates a negotiator for one client port.
@@ -53,7 +53,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
     @Override
     public AsciiString scheme() {
-        return plaintext.scheme();
+        return plaintextNegotiator.scheme();
     }
 
     @Override
@@ -63,7 +63,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
     @Override
     public void close() {
-        plaintext.close();
+        plaintextNegotiator.close();
     }
 
     private static final class TrackedConnection implements IdleConnectionTracker.Connection {
@@ -100,10 +100,10 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         private final GrpcHttp2ConnectionHandler grpcHandler;
 
         /** The reason why the connection is rejected, or empty if it is accepted. */
-        private Optional<String> rejection = Optional.empty();
+        private Optional<String> rejectionReason = Optional.empty();
 
         private @Nullable TrackedConnection tracked;
-        private @Nullable Http2FrameSizeUpgrade largeFrames;
+        private @Nullable Http2FrameSizeUpgrade frameSizeUpgrade;
 
         ProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
             this.grpcHandler = grpcHandler;
@@ -114,11 +114,11 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             ConnectionLimit connections = limits.connections();
             TrackedConnection come = new TrackedConnection(channel.channel(), grpcHandler.connection());
             tracked = come;
-            largeFrames = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
-            rejection = rejection(channel.channel(), come);
-            connections.markChecked();
-            if (rejection.isEmpty()) {
-                var unused = channel.channel().closeFuture().addListener(over -> connections.closed(come));
+            frameSizeUpgrade = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
+            rejectionReason = rejection(channel.channel(), come);
+            connections.countCompletedLimitCheck();
+            if (rejectionReason.isEmpty()) {
+                var unused = channel.channel().closeFuture().addListener(over -> connections.onConnectionClosed(come));
             } else if (connections.maySendRejection(channel.channel().remoteAddress())) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.onRejectionSent());
                 closeLater(channel);
@@ -128,26 +128,26 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         }
 
         private Optional<String> rejection(Channel channel, TrackedConnection tracked) {
-            PerAddressConnectionLimit addresses = limits.addresses();
+            PerAddressConnectionLimit addresses = limits.perAddressLimit();
             SocketAddress from = channel.remoteAddress();
             if (!addresses.tryOpen(from)) {
-                return Optional.of(addresses.reason());
+                return Optional.of(addresses.rejectionReason());
             }
-            var unused = channel.closeFuture().addListener(over -> addresses.closed(from));
+            var unused = channel.closeFuture().addListener(over -> addresses.onConnectionClosed(from));
             return limits.connections().tryOpen(tracked)
                     ? Optional.empty()
-                    : Optional.of(limits.connections().reason());
+                    : Optional.of(limits.connections().rejectionReason());
         }
 
         @Override
         protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
-            if (rejection.isPresent()) {
-                reject(channel, encrypted, serverTls.context(), rejection.get());
+            if (rejectionReason.isPresent()) {
+                reject(channel, encrypted, serverTls.context(), rejectionReason.get());
             } else if (!encrypted && serverTls.isRequired()) {
                 reject(channel, false, serverTls.context(), TLS_REQUIRED_TEXT);
             } else {
                 ProtocolNegotiator way =
-                        encrypted ? InternalProtocolNegotiators.serverTls(serverTls.context()) : plaintext;
+                        encrypted ? InternalProtocolNegotiators.serverTls(serverTls.context()) : plaintextNegotiator;
                 if (encrypted && nonGrpcProtocol.isPresent()) {
                     channel.pipeline().addAfter(channel.name(), null, new ClientHelloInspector(way));
                 } else {
@@ -163,7 +163,8 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             }
             switchToRemoting(
                     channel,
-                    rejection.or(() -> serverTls.isRequired() ? Optional.of(TLS_REQUIRED_TEXT) : Optional.empty()));
+                    rejectionReason.or(
+                            () -> serverTls.isRequired() ? Optional.of(TLS_REQUIRED_TEXT) : Optional.empty()));
             return true;
         }
 
@@ -213,8 +214,10 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                     var unused = tls.handshakeFuture().addListener(done -> {
                         if (done.isSuccess()) {
                             SSLSession session = tls.engine().getSession();
-                            String certificateUser = serverTls.user(session).orElse("");
-                            connection.recordPeerIdentity(certificateUser, issuedMillis(session), false, false);
+                            String certificateUser =
+                                    serverTls.certificateUser(session).orElse("");
+                            connection.recordPeerIdentity(
+                                    certificateUser, certificateIssuedMillis(session), false, false);
                         }
                     });
                 }
@@ -225,7 +228,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         @Override
         protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
             ClientConnection connection = new ClientConnection(
-                    limits, RequestFlowController.install(grpcHandler, limits), requireNonNull(largeFrames)::enable);
+                    limits,
+                    RequestFlowController.install(grpcHandler, limits),
+                    requireNonNull(frameSizeUpgrade)::enable);
             return InternalProtocolNegotiationEvent.withAttributes(
                     event,
                     InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()

@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
  */
 final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
 
-    static final int UNCHECKED_MAX = 16;
+    static final int PENDING_LIMIT_CHECKS_MAX = 16;
 
     private static final Executor DELAYED_EXECUTOR =
             CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
@@ -33,16 +33,16 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
      */
     private static final int PAUSES_MAX = 100;
 
-    private final LongSupplier checkedCount;
+    private final LongSupplier completedLimitChecks;
 
     /**
      * Creates a throttle for one listening socket.
      *
-     * @param checkedCount supplies the number of accepted connections that have been checked against the connection
+     * @param completedLimitChecks supplies the number of accepted connections that have been checked against the connection
      *     limit so far
      */
-    ConnectionAcceptThrottle(LongSupplier checkedCount) {
-        this.checkedCount = checkedCount;
+    ConnectionAcceptThrottle(LongSupplier completedLimitChecks) {
+        this.completedLimitChecks = completedLimitChecks;
     }
 
     @Override
@@ -53,7 +53,7 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
     private final class ThrottlingHandle extends DelegatingHandle implements ExtendedHandle {
 
         private final ExtendedHandle handle;
-        private final AtomicLong acceptedCount = new AtomicLong(checkedCount.getAsLong());
+        private final AtomicLong acceptedCount = new AtomicLong(completedLimitChecks.getAsLong());
 
         ThrottlingHandle(ExtendedHandle handle) {
             super(handle);
@@ -86,7 +86,7 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
         }
 
         private boolean shouldThrottle() {
-            return acceptedCount.get() - checkedCount.getAsLong() >= UNCHECKED_MAX;
+            return acceptedCount.get() - completedLimitChecks.getAsLong() >= PENDING_LIMIT_CHECKS_MAX;
         }
 
         private void resumeLater(ChannelConfig port, int pauses) {
@@ -96,7 +96,7 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
                     return;
                 }
                 if (shouldThrottle()) {
-                    acceptedCount.set(checkedCount.getAsLong());
+                    acceptedCount.set(completedLimitChecks.getAsLong());
                 }
                 port.setAutoRead(true);
             });

@@ -33,10 +33,10 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
         if (connection != null) {
             SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
             if (session != null) {
-                boolean isServer = tls.isServer(session);
+                boolean isServer = tls.isPeerServer(session);
                 connection.recordPeerIdentity(
-                        tls.user(session).orElse(""),
-                        issuedMillis(session),
+                        tls.certificateUser(session).orElse(""),
+                        certificateIssuedMillis(session),
                         isServer,
                         isServer || !tls.requestsClientCerts());
             }
@@ -46,7 +46,7 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
         return attributes;
     }
 
-    static long issuedMillis(SSLSession session) {
+    static long certificateIssuedMillis(SSLSession session) {
         try {
             return issuedAt((X509Certificate) session.getPeerCertificates()[0]).toEpochMilli();
         } catch (SSLPeerUnverifiedException e) {

@@ -25,7 +25,7 @@ final class ConnectionLimit {
      * The minimum interval between two counts of the process's open file descriptors, because counting is expensive.
      * Between counts, this class only tracks the client connections that open and close.
      */
-    private static final long RECOUNT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long DESCRIPTOR_COUNT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -33,41 +33,41 @@ final class ConnectionLimit {
      * Connections that exceed the limit may stay open briefly to receive an error message. Together they may use at
      * most 1/40 of the process's file descriptors.
      */
-    private static final int NOTIFY_DIVISOR = 40;
+    private static final int DESCRIPTORS_FOR_REJECTIONS_DIVISOR = 40;
 
     /**
-     * The maximum number of client addresses in {@code unnotifiedHosts}. That set remembers which clients were rejected
+     * The maximum number of client addresses in {@code silentlyRejectedHosts}. That set remembers which clients were rejected
      * without an error message, so that their next attempt gets one.
      */
     private static final int TRACKED_HOSTS_MAX = 10_000;
 
-    private final int memoryMax;
+    private final int memoryBasedConnectionsMax;
     private final FileDescriptorCounter descriptors;
     private final LongSupplier nanoClock;
-    private final AtomicLong checkedCount = new AtomicLong();
+    private final AtomicLong completedLimitChecks = new AtomicLong();
     private final AtomicInteger pendingRejections = new AtomicInteger();
 
     /** The addresses whose last rejected connection was closed without an error message. Guarded by the set itself. */
-    private final Set<Object> unnotifiedHosts = new HashSet<>();
+    private final Set<Object> silentlyRejectedHosts = new HashSet<>();
 
     // Guarded by this.
     private final IdleConnectionTracker connections = new IdleConnectionTracker();
-    private int descriptorsMax;
-    private long lastCountNanos;
+    private int descriptorBasedConnectionsMax;
+    private long lastDescriptorCountNanos;
     private long lastLogNanos;
-    private long rejectedSinceLine;
-    private long brokenOffSinceLine;
+    private long rejectionsSinceLastLog;
+    private long evictionsSinceLastLog;
 
     /**
      * Creates a limit that depends on both memory and free file descriptors.
      *
-     * @param memoryMax the number of connections for which there is enough memory
+     * @param memoryBasedConnectionsMax the number of connections for which there is enough memory
      */
-    ConnectionLimit(int memoryMax, FileDescriptorCounter descriptors, LongSupplier nanoClock) {
-        this.memoryMax = memoryMax;
+    ConnectionLimit(int memoryBasedConnectionsMax, FileDescriptorCounter descriptors, LongSupplier nanoClock) {
+        this.memoryBasedConnectionsMax = memoryBasedConnectionsMax;
         this.descriptors = descriptors;
         this.nanoClock = nanoClock;
-        this.lastCountNanos = nanoClock.getAsLong() - RECOUNT_INTERVAL_NANOS;
+        this.lastDescriptorCountNanos = nanoClock.getAsLong() - DESCRIPTOR_COUNT_INTERVAL_NANOS;
         this.lastLogNanos = nanoClock.getAsLong() - LOG_INTERVAL_NANOS;
     }
 
@@ -79,28 +79,28 @@ final class ConnectionLimit {
      * Counts a newly accepted connection as checked against the connection limits. The listener pauses accepting while
      * too many connections are unchecked.
      */
-    void markChecked() {
-        checkedCount.incrementAndGet();
+    void countCompletedLimitCheck() {
+        completedLimitChecks.incrementAndGet();
     }
 
     /** Returns how many connections have been checked against the limits, including rejected ones. */
-    long checkedCount() {
-        return checkedCount.get();
+    long completedLimitChecks() {
+        return completedLimitChecks.get();
     }
 
     synchronized int max() {
         long nowNanos = nanoClock.getAsLong();
-        if (nowNanos - lastCountNanos >= RECOUNT_INTERVAL_NANOS) {
-            lastCountNanos = nowNanos;
+        if (nowNanos - lastDescriptorCountNanos >= DESCRIPTOR_COUNT_INTERVAL_NANOS) {
+            lastDescriptorCountNanos = nowNanos;
             long max = descriptors.max();
             long others = Math.max(0, descriptors.openCount() - connections.size() - pendingRejections.get());
-            descriptorsMax = (int) Math.max(0, Math.min(Integer.MAX_VALUE, max - max / 10 - others));
+            descriptorBasedConnectionsMax = (int) Math.max(0, Math.min(Integer.MAX_VALUE, max - max / 10 - others));
         }
-        return Math.min(memoryMax, descriptorsMax);
+        return Math.min(memoryBasedConnectionsMax, descriptorBasedConnectionsMax);
     }
 
     /**
-     * Returns whether a new connection is accepted, and if so counts it until {@link #closed} is called. At the limit,
+     * Returns whether a new connection is accepted, and if so counts it until {@link #onConnectionClosed} is called. At the limit,
      * an idle connection is closed to make room; its client reconnects on its next call.
      */
     synchronized boolean tryOpen(IdleConnectionTracker.Connection connection) {
@@ -117,7 +117,7 @@ final class ConnectionLimit {
         return true;
     }
 
-    synchronized void closed(IdleConnectionTracker.Connection connection) {
+    synchronized void onConnectionClosed(IdleConnectionTracker.Connection connection) {
         connections.remove(connection);
     }
 
@@ -125,20 +125,20 @@ final class ConnectionLimit {
      * Updates how long each client connection has been idle. If there are more connections than the limit now allows,
      * closes the longest idle ones to free file descriptors for log files. Call this about once per second.
      */
-    synchronized void enforce() {
+    synchronized void closeExcessConnections() {
         int max = max();
         connections.scan(nanoClock.getAsLong());
         List<IdleConnectionTracker.Connection> tooMany = connections.removeLongestIdle(connections.size() - max);
         tooMany.forEach(IdleConnectionTracker.Connection::disconnect);
-        brokenOffSinceLine += tooMany.size();
-        if (brokenOffSinceLine > 0 && isTimeForLine()) {
+        evictionsSinceLastLog += tooMany.size();
+        if (evictionsSinceLastLog > 0 && isLogMessageDue()) {
             log.warn(
                     "closed client connections, because the process needs their file descriptors for its own"
                             + " files: connections={} brokenOff={}. {}",
                     max,
-                    brokenOffSinceLine,
+                    evictionsSinceLastLog,
                     descriptorLimitHint());
-            brokenOffSinceLine = 0;
+            evictionsSinceLastLog = 0;
         }
     }
 
@@ -148,7 +148,7 @@ final class ConnectionLimit {
                 + " the limit (ulimit -n, or LimitNOFILE of systemd) and restart";
     }
 
-    private boolean isTimeForLine() {
+    private boolean isLogMessageDue() {
         long nowNanos = nanoClock.getAsLong();
         boolean isTime = nowNanos - lastLogNanos >= LOG_INTERVAL_NANOS;
         lastLogNanos = isTime ? nowNanos : lastLogNanos;
@@ -164,17 +164,18 @@ final class ConnectionLimit {
      * alternate.
      */
     boolean maySendRejection(SocketAddress client) {
-        synchronized (unnotifiedHosts) {
+        synchronized (silentlyRejectedHosts) {
             Object machine = client instanceof InetSocketAddress address ? address.getAddress() : client;
-            if (!unnotifiedHosts.remove(machine)) {
-                if (unnotifiedHosts.size() >= TRACKED_HOSTS_MAX) {
-                    unnotifiedHosts.clear();
+            if (!silentlyRejectedHosts.remove(machine)) {
+                if (silentlyRejectedHosts.size() >= TRACKED_HOSTS_MAX) {
+                    silentlyRejectedHosts.clear();
                 }
-                unnotifiedHosts.add(machine);
+                silentlyRejectedHosts.add(machine);
                 return false;
             }
         }
-        if (pendingRejections.incrementAndGet() <= Math.max(1, descriptors.max() / NOTIFY_DIVISOR)) {
+        if (pendingRejections.incrementAndGet()
+                <= Math.max(1, descriptors.max() / DESCRIPTORS_FOR_REJECTIONS_DIVISOR)) {
             return true;
         }
         pendingRejections.decrementAndGet();
@@ -186,23 +187,23 @@ final class ConnectionLimit {
     }
 
     /** Returns the error message for a rejected client. */
-    String reason() {
+    String rejectionReason() {
         return "this server has reached its connection limit, " + max() + "; connect to another one or try later";
     }
 
     private void logRejection(int max) {
-        rejectedSinceLine++;
-        if (!isTimeForLine()) {
+        rejectionsSinceLastLog++;
+        if (!isLogMessageDue()) {
             return;
         }
         log.warn(
                 "rejecting client connections, because the connection limit is reached: connections={}"
                         + " refused={}. {}",
                 max,
-                rejectedSinceLine,
-                max < memoryMax
+                rejectionsSinceLastLog,
+                max < memoryBasedConnectionsMax
                         ? descriptorLimitHint()
                         : "There is no memory for more: give the process a larger heap (-Xmx)");
-        rejectedSinceLine = 0;
+        rejectionsSinceLastLog = 0;
     }
 }

@@ -21,8 +21,8 @@ public final class DecompressionRateLimiter {
     public static final String LIMIT_EXCEEDED_TEXT = "the requests of this caller expand to more than "
             + (BYTES_PER_SECOND >> 20) + " MiB per second when they are unpacked; nothing was stored, send again";
 
-    private static final int EXEMPT_RATIO = 16;
-    private static final int FREE_BYTES_MIN = 64 << 10;
+    private static final int EXEMPT_COMPRESSION_RATIO = 16;
+    private static final int EXEMPT_BYTES_MIN = 64 << 10;
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoClock;
@@ -79,6 +79,6 @@ public final class DecompressionRateLimiter {
     }
 
     private static long exemptBytes(long requestBytes) {
-        return Math.max(FREE_BYTES_MIN, EXEMPT_RATIO * requestBytes);
+        return Math.max(EXEMPT_BYTES_MIN, EXEMPT_COMPRESSION_RATIO * requestBytes);
     }
 }

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class GzipRequestDecompressor extends ServerStreamTracer.Factory implements Decompressor {
 
     private static final String GZIP = "gzip";
-    private static final Metadata.Key<String> ENCODING = ClientHeaders.key("grpc-encoding");
+    private static final Metadata.Key<String> ENCODING_HEADER = ClientHeaders.headerKey("grpc-encoding");
     private static final Context.Key<CallerSlot> SLOT = Context.key("argosy-gzip-caller");
-    private static final ServerStreamTracer UNCOMPRESSED = new ServerStreamTracer() {};
+    private static final ServerStreamTracer NO_OP_TRACER = new ServerStreamTracer() {};
 
     private final DecompressionRateLimiter rateLimiter = new DecompressionRateLimiter(System::nanoTime);
 
@@ -61,7 +61,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        return GZIP.equals(headers.get(ENCODING)) ? new CallerSlot() : UNCOMPRESSED;
+        return GZIP.equals(headers.get(ENCODING_HEADER)) ? new CallerSlot() : NO_OP_TRACER;
     }
 
     @Override
@@ -80,7 +80,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
         private final InputStream in;
         private @Nullable Caller caller;
         private long bytesMax;
-        private long bytes;
+        private long decompressedBytes;
 
         LimitedStream(int compressedBytes, InputStream in) {
             this.compressedBytes = compressedBytes;
@@ -100,12 +100,12 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
                         .flatMap(slot -> slot.admittedCaller)
                         .orElse(null);
                 bytesMax = caller == null
-                        ? ClientListenerFactory.UNSOLICITED_BYTES_MAX
+                        ? ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX
                         : rateLimiter.allowedBytes(caller.user, caller.connection, compressedBytes);
             }
             int read = in.read(target, offset, length);
-            bytes += Math.max(0, read);
-            if (bytes > bytesMax) {
+            decompressedBytes += Math.max(0, read);
+            if (decompressedBytes > bytesMax) {
                 throw Status.RESOURCE_EXHAUSTED
                         .withDescription(
                                 caller == null
@@ -123,7 +123,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
         @Override
         public void close() throws IOException {
             if (caller != null) {
-                rateLimiter.charge(caller.user, caller.connection, compressedBytes, bytes);
+                rateLimiter.charge(caller.user, caller.connection, compressedBytes, decompressedBytes);
                 caller = null;
             }
             in.close();

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class IdleConnectionTracker {
 
     /** After this time without calls, a connection may be closed to admit a new client at the connection limit. */
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long IDLE_THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** A client connection that any thread can query or close. */
     interface Connection {
@@ -33,11 +33,11 @@ final class IdleConnectionTracker {
 
     private static final class Activity {
         int lastCallId;
-        long quietSinceNanos;
+        long idleSinceNanos;
 
         Activity(Connection connection, long nowNanos) {
             this.lastCallId = connection.lastCallId();
-            this.quietSinceNanos = nowNanos;
+            this.idleSinceNanos = nowNanos;
         }
 
         boolean isIdle(Connection connection) {
@@ -67,17 +67,18 @@ final class IdleConnectionTracker {
         activityByConnection.forEach((connection, use) -> {
             if (!use.isIdle(connection)) {
                 use.lastCallId = connection.lastCallId();
-                use.quietSinceNanos = nowNanos;
+                use.idleSinceNanos = nowNanos;
             }
         });
         idleConnections.clear();
-        longestIdleFirst(use -> nowNanos - use.quietSinceNanos >= IDLE_NANOS).forEach(idleConnections::add);
+        longestIdleFirst(use -> nowNanos - use.idleSinceNanos >= IDLE_THRESHOLD_NANOS)
+                .forEach(idleConnections::add);
     }
 
     private Stream<Connection> longestIdleFirst(Predicate<Activity> included) {
         return activityByConnection.entrySet().stream()
                 .filter(entry -> included.test(entry.getValue()))
-                .sorted(Comparator.comparingLong(entry -> entry.getValue().quietSinceNanos))
+                .sorted(Comparator.comparingLong(entry -> entry.getValue().idleSinceNanos))
                 .map(Map.Entry::getKey);
     }
 

@@ -22,7 +22,7 @@ final class PerAddressConnectionLimit {
     // Guarded by this.
     private final Map<Object, Integer> connectionsByHost = new HashMap<>();
     private long lastLogNanos;
-    private long rejectedSinceLine;
+    private long rejectionsSinceLastLog;
 
     /**
      * Creates a limit that applies to each client IP address separately.
@@ -35,7 +35,7 @@ final class PerAddressConnectionLimit {
         this.lastLogNanos = nanoClock.getAsLong() - LOG_INTERVAL_NANOS;
     }
 
-    /** Returns whether the address may open another connection, and if so counts it until {@link #closed} is called. */
+    /** Returns whether the address may open another connection, and if so counts it until {@link #onConnectionClosed} is called. */
     synchronized boolean tryOpen(SocketAddress client) {
         if (max == 0) {
             return true;
@@ -49,12 +49,12 @@ final class PerAddressConnectionLimit {
         return true;
     }
 
-    synchronized void closed(SocketAddress client) {
+    synchronized void onConnectionClosed(SocketAddress client) {
         connectionsByHost.computeIfPresent(hostKey(client), (machine, count) -> count == 1 ? null : count - 1);
     }
 
     /** Returns the error message for a rejected client. */
-    String reason() {
+    String rejectionReason() {
         return "this server accepts at most " + max
                 + " connections from one address (client.connectionsPerAddress), and yours has reached that"
                 + " limit; share one client within a program";
@@ -65,7 +65,7 @@ final class PerAddressConnectionLimit {
     }
 
     private void logRejection(Object machine) {
-        rejectedSinceLine++;
+        rejectionsSinceLastLog++;
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - lastLogNanos >= LOG_INTERVAL_NANOS) {
             log.warn(
@@ -73,9 +73,9 @@ final class PerAddressConnectionLimit {
                             + " address={} max={} refused={}",
                     machine,
                     max,
-                    rejectedSinceLine);
+                    rejectionsSinceLastLog);
             lastLogNanos = nowNanos;
-            rejectedSinceLine = 0;
+            rejectionsSinceLastLog = 0;
         }
     }
 }

@@ -54,7 +54,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      * <ul>
      *   <li>A unary call registered with {@link #watchRequestSize} goes from a {@link RequestSizeListener} to a
      *       {@link PartialRequest}.
-     *   <li>Any other call starts with null, {@link #SIZE_LIMITED}, {@link #TIME_LIMITED} or the user's {@link ByteBudget}. It
+     *   <li>Any other call starts with null, {@link #SIZE_LIMITED_STREAM_TAG}, {@link #TIME_LIMITED_STREAM_TAG} or the user's {@link ByteBudget}. It
      *       then gets a {@link StreamMessageMemoryTracker}.
      * </ul>
      */
@@ -79,7 +79,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         /** Whether the client may send the whole request, rather than only the initial HTTP/2 flow-control window. */
         boolean admitted;
 
-        int withheldBytes;
+        int withheldWindowBytes;
 
         PartialRequest(RequestSizeListener request, long missingBytes) {
             this.request = request;
@@ -88,17 +88,17 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /**
-     * The value that {@link #restrictStream} stores on the HTTP/2 stream of an unauthenticated caller. A stream with this
+     * The value that {@link #limitMessageSizeAndLifetime} stores on the HTTP/2 stream of an unauthenticated caller. A stream with this
      * value is aborted if one of its messages is larger than the initial flow-control window.
      */
-    private static final Object SIZE_LIMITED = new Object();
+    private static final Object SIZE_LIMITED_STREAM_TAG = new Object();
 
     /** Marks a stream that is aborted if one of its messages stays incomplete for too long. */
-    private static final Object TIME_LIMITED = new Object();
+    private static final Object TIME_LIMITED_STREAM_TAG = new Object();
 
     private RequestFlowController(Http2ConnectionHandler handler, ClientLimits limits) {
         this.limits = limits;
-        this.connectionBudget = limits.requestBudget().newShare();
+        this.connectionBudget = limits.requestBudget().newPerCallerBudget();
         this.handler = handler;
         this.connection = handler.connection();
         this.flow = connection.local().flowController();
@@ -147,8 +147,8 @@ final class RequestFlowController implements Http2LocalFlowController {
      * Restricts the call that is starting: it is aborted after the given lifetime, or if a message exceeds the initial
      * flow-control window.
      */
-    void restrictStream(Duration lifetime) {
-        newestStream().setProperty(key, SIZE_LIMITED);
+    void limitMessageSizeAndLifetime(Duration lifetime) {
+        newestStream().setProperty(key, SIZE_LIMITED_STREAM_TAG);
         var unused = startAbortTimer(newestStream(), lifetime);
     }
 
@@ -164,7 +164,7 @@ final class RequestFlowController implements Http2LocalFlowController {
 
     /** Implements {@link ClientConnection#enableMessageTimeout} for the call that is starting. */
     void enableMessageTimeout() {
-        newestStream().setProperty(key, TIME_LIMITED);
+        newestStream().setProperty(key, TIME_LIMITED_STREAM_TAG);
     }
 
     private Runnable startAbortTimer(Http2Stream stream, Duration time) {
@@ -172,10 +172,10 @@ final class RequestFlowController implements Http2LocalFlowController {
         Future<?> timer = context().executor().schedule(abort, time.toNanos(), TimeUnit.NANOSECONDS);
         Runnable end = () -> {
             timer.cancel(false);
-            limits.callsOnProbation().remove(abort);
+            limits.incompleteRequestLimiter().remove(abort);
         };
         stream.setProperty(abortTimerKey, end);
-        limits.callsOnProbation().add(abort);
+        limits.incompleteRequestLimiter().add(abort);
         return end;
     }
 
@@ -203,10 +203,10 @@ final class RequestFlowController implements Http2LocalFlowController {
     /**
      * Enlarges the HTTP/2 flow-control window of the call that is currently starting, so that its client can send more
      * data at once. The call's handler must then limit its own memory use. Has no effect on a call that
-     * {@link #restrictStream} has restricted.
+     * {@link #limitMessageSizeAndLifetime} has restricted.
      */
     void enlargeFlowWindow(int windowBytes) throws Http2Exception {
-        if (newestStream().getProperty(key) != SIZE_LIMITED) {
+        if (newestStream().getProperty(key) != SIZE_LIMITED_STREAM_TAG) {
             flow.incrementWindowSize(newestStream(), windowBytes - WINDOW_BYTES);
         }
     }
@@ -240,7 +240,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         } else {
             StreamMessageMemoryTracker messages = new StreamMessageMemoryTracker(
                     known instanceof ByteBudget share ? share : connectionBudget,
-                    known == SIZE_LIMITED ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
+                    known == SIZE_LIMITED_STREAM_TAG ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
                     context().executor(),
                     new CountedStream(stream, known));
             stream.setProperty(key, messages);
@@ -256,7 +256,7 @@ final class RequestFlowController implements Http2LocalFlowController {
                 : (int) Math.min(Integer.MAX_VALUE, data.getUnsignedInt(data.readerIndex() + 1));
         PartialRequest arriving = new PartialRequest(request, (long) MESSAGE_HEADER_BYTES + sizeBytes);
         stream.setProperty(key, arriving);
-        arriving.admitted = endOfStream || sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
+        arriving.admitted = endOfStream || sizeBytes <= ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX;
         if (!endOfStream) {
             request.onSizeAnnounced(sizeBytes, arriving.admitted ? () -> {} : () -> admit(stream, arriving, sizeBytes));
             onData(arriving, data.readableBytes());
@@ -279,19 +279,19 @@ final class RequestFlowController implements Http2LocalFlowController {
     private final class CountedStream implements StreamMessageMemoryTracker.StreamControl {
 
         private final Http2Stream stream;
-        private final @Nullable Object mark;
+        private final @Nullable Object limitKind;
 
-        CountedStream(Http2Stream stream, @Nullable Object mark) {
+        CountedStream(Http2Stream stream, @Nullable Object limitKind) {
             this.stream = stream;
-            this.mark = mark;
+            this.limitKind = limitKind;
         }
 
         @Override
         public Optional<Runnable> startTimeLimit() {
-            if (mark == TIME_LIMITED) {
-                return Optional.of(startAbortTimer(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
+            if (limitKind == TIME_LIMITED_STREAM_TAG) {
+                return Optional.of(startAbortTimer(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_TIMEOUT));
             }
-            return mark == SIZE_LIMITED ? Optional.of(() -> {}) : Optional.empty();
+            return limitKind == SIZE_LIMITED_STREAM_TAG ? Optional.of(() -> {}) : Optional.empty();
         }
 
         @Override
@@ -326,7 +326,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         try {
             // Open the window for the whole request, so that the client needs no further window updates.
             flow.incrementWindowSize(stream, sizeBytes);
-            flow.consumeBytes(stream, arriving.withheldBytes);
+            flow.consumeBytes(stream, arriving.withheldWindowBytes);
             current.flush();
         } catch (Http2Exception e) {
             current.fireExceptionCaught(e);
@@ -337,7 +337,7 @@ final class RequestFlowController implements Http2LocalFlowController {
     public boolean consumeBytes(@Nullable Http2Stream stream, int bytes) throws Http2Exception {
         Object known = stream == null ? null : stream.getProperty(key);
         if (known instanceof PartialRequest arriving && !arriving.admitted) {
-            arriving.withheldBytes += bytes;
+            arriving.withheldWindowBytes += bytes;
             return false;
         }
         if (known instanceof StreamMessageMemoryTracker messages && !messages.onConsumed(bytes)) {

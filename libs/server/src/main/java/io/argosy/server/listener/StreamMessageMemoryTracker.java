@@ -19,21 +19,21 @@ final class StreamMessageMemoryTracker {
 
     private final ByteBudget budget;
     private final int bytesMax;
-    private final EventExecutor thread;
-    private final StreamControl call;
+    private final EventExecutor eventLoop;
+    private final StreamControl streamControl;
 
     /**
      * The number of bytes read so far of the current gRPC message's 5-byte header. The message length from that header
-     * is accumulated in {@code length}.
+     * is accumulated in {@code messageLength}.
      */
     private int headerBytes;
 
-    private int length;
+    private int messageLength;
     /** The number of bytes of the current gRPC message that have not arrived yet. */
     private long remainingBytes;
 
     private long reservedBytes;
-    private int withheldBytes;
+    private int withheldWindowBytes;
     private boolean closed;
     private Optional<Runnable> cancelAbortTimer = Optional.empty();
     private Optional<ByteBudget.PendingReservation> pendingReservation = Optional.empty();
@@ -62,11 +62,11 @@ final class StreamMessageMemoryTracker {
      *
      * @param bytesMax the maximum message size
      */
-    StreamMessageMemoryTracker(ByteBudget budget, int bytesMax, EventExecutor thread, StreamControl call) {
+    StreamMessageMemoryTracker(ByteBudget budget, int bytesMax, EventExecutor eventLoop, StreamControl streamControl) {
         this.budget = budget;
         this.bytesMax = bytesMax;
-        this.thread = thread;
-        this.call = call;
+        this.eventLoop = eventLoop;
+        this.streamControl = streamControl;
     }
 
     /**
@@ -90,11 +90,11 @@ final class StreamMessageMemoryTracker {
             at++;
             // Bytes 2 to 5 of a gRPC message header are the length. The first byte is the compression flag, and is
             // skipped.
-            length = headerBytes == 0 ? 0 : length << 8 | next;
+            messageLength = headerBytes == 0 ? 0 : messageLength << 8 | next;
             headerBytes++;
             if (headerBytes == HEADER_BYTES) {
                 headerBytes = 0;
-                remainingBytes = length & 0xffff_ffffL;
+                remainingBytes = messageLength & 0xffff_ffffL;
                 if (remainingBytes > end - at) {
                     onMessageStart(remainingBytes);
                 }
@@ -103,27 +103,28 @@ final class StreamMessageMemoryTracker {
     }
 
     private void onMessageStart(long bytes) {
-        boolean unsolicited = bytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
-        cancelAbortTimer = call.startTimeLimit();
+        boolean unsolicited = bytes <= ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX;
+        cancelAbortTimer = streamControl.startTimeLimit();
         if (unsolicited && cancelAbortTimer.isPresent()) {
             // A small message that must arrive within a time limit gets no memory reservation. Such messages may come
             // from unauthenticated callers, who could otherwise use up the memory for small requests.
             return;
         }
-        if (bytes <= bytesMax && (unsolicited ? budget.reserveUnsolicited(bytes) : budget.tryReserve(bytes))) {
+        if (bytes <= bytesMax
+                && (unsolicited ? budget.tryReserveAlreadyReceivedBytes(bytes) : budget.tryReserve(bytes))) {
             reservedBytes = bytes;
             return;
         }
         Optional<ByteBudget.PendingReservation> asked = unsolicited || bytes > bytesMax
                 ? Optional.empty()
-                : budget.reserveAsync(bytes, () -> thread.execute(() -> onAdmitted(bytes)));
+                : budget.reserveAsync(bytes, () -> eventLoop.execute(() -> onAdmitted(bytes)));
         if (asked.isEmpty()) {
             closed = true;
-            call.end();
+            streamControl.end();
             return;
         }
         pendingReservation = asked;
-        timeout = Optional.of(thread.schedule(this::onTimeout, TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        timeout = Optional.of(eventLoop.schedule(this::onTimeout, TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
     private void onAdmitted(long bytes) {
@@ -134,16 +135,16 @@ final class StreamMessageMemoryTracker {
         timeout.ifPresent(timer -> timer.cancel(false));
         pendingReservation = Optional.empty();
         reservedBytes = bytes;
-        int kept = withheldBytes;
-        withheldBytes = 0;
-        call.resume(kept);
+        int kept = withheldWindowBytes;
+        withheldWindowBytes = 0;
+        streamControl.resume(kept);
     }
 
     private void onTimeout() {
         if (pendingReservation.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
             pendingReservation = Optional.empty();
             closed = true;
-            call.end();
+            streamControl.end();
         }
     }
 
@@ -155,7 +156,7 @@ final class StreamMessageMemoryTracker {
         if (pendingReservation.isEmpty()) {
             return true;
         }
-        withheldBytes += bytes;
+        withheldWindowBytes += bytes;
         return false;
     }
 

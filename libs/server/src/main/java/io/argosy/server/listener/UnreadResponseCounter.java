@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class UnreadResponseCounter {
 
     /** The estimated memory that one open HTTP/2 stream uses on the server. */
-    public static final int STREAM_BYTES = 4 << 10;
+    public static final int MEMORY_PER_STREAM_BYTES = 4 << 10;
 
     /**
      * Every connection may have this many unread responses, even if the server's memory for unread responses is used
@@ -20,20 +20,20 @@ public final class UnreadResponseCounter {
     /** The server-wide limit on the memory of HTTP/2 streams whose call has ended but whose response is unread. */
     private final ByteBudget serverBudget;
 
-    private final AtomicInteger connectionCount = new AtomicInteger();
+    private final AtomicInteger unreadResponsesOnConnection = new AtomicInteger();
 
     UnreadResponseCounter(ByteBudget serverBudget) {
         this.serverBudget = serverBudget;
     }
 
     public void add() {
-        connectionCount.incrementAndGet();
-        serverBudget.forceReserve(STREAM_BYTES);
+        unreadResponsesOnConnection.incrementAndGet();
+        serverBudget.forceReserve(MEMORY_PER_STREAM_BYTES);
     }
 
     public void remove() {
-        connectionCount.decrementAndGet();
-        serverBudget.release(STREAM_BYTES);
+        unreadResponsesOnConnection.decrementAndGet();
+        serverBudget.release(MEMORY_PER_STREAM_BYTES);
     }
 
     /**
@@ -41,6 +41,6 @@ public final class UnreadResponseCounter {
      * body, because a body would be one more unread response.
      */
     public boolean isOverLimit() {
-        return connectionCount.get() > GUARANTEED_RESPONSES && serverBudget.isFull();
+        return unreadResponsesOnConnection.get() > GUARANTEED_RESPONSES && serverBudget.isFull();
     }
 }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class JavaLoggingBridge extends Handler {
 
-    private final Formatter messages = new SimpleFormatter();
+    private final Formatter messageFormatter = new SimpleFormatter();
 
     private JavaLoggingBridge() {}
 
@@ -30,12 +30,12 @@ public final class JavaLoggingBridge extends Handler {
     @Override
     public void publish(LogRecord record) {
         LoggerFactory.getLogger(String.valueOf(record.getLoggerName()))
-                .atLevel(level(record.getLevel().intValue()))
+                .atLevel(toSlf4jLevel(record.getLevel().intValue()))
                 .setCause(record.getThrown())
-                .log(messages.formatMessage(record));
+                .log(messageFormatter.formatMessage(record));
     }
 
-    private static org.slf4j.event.Level level(int value) {
+    private static org.slf4j.event.Level toSlf4jLevel(int value) {
         if (value >= Level.SEVERE.intValue()) {
             return org.slf4j.event.Level.ERROR;
         }

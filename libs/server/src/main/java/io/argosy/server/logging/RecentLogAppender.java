@@ -36,11 +36,11 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
         return LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers
                         && loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(NAME)
                                 instanceof RecentLogAppender appender
-                ? Optional.of(appender.text())
+                ? Optional.of(appender.bufferedText())
                 : Optional.empty();
     }
 
-    synchronized String text() {
+    synchronized String bufferedText() {
         return String.join("", events);
     }
 
@@ -50,7 +50,7 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
             return;
         }
         String text = event.getInstant() + " " + event.getLevel() + " [" + event.getThreadName() + "] "
-                + event.getLoggerName() + " - " + details(event);
+                + event.getLoggerName() + " - " + formatEventDetails(event);
         events.add(text);
         bufferedChars += text.length();
         while (events.size() > EVENTS_MAX || bufferedChars > CHARS_MAX) {
@@ -58,7 +58,7 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
         }
     }
 
-    private static String details(ILoggingEvent event) {
+    private static String formatEventDetails(ILoggingEvent event) {
         String logger = event.getLoggerName();
         if (!logger.startsWith("io.argosy.") || logger.startsWith("io.argosy.client.")) {
             return "(text omitted)\n";

@@ -17,10 +17,10 @@ public final class SecretRedactor {
     private static final String MASK = "[redacted]";
 
     /** The length of the shortest secret that is searched for. Shorter ones would match ordinary words and numbers. */
-    private static final int CHARS_MIN = 6;
+    private static final int SECRET_CHARS_MIN = 6;
 
     /** Text that looks like a credential. Capture group 1 is kept, and the rest of the match is masked. */
-    private static final List<Pattern> CREDENTIALS = List.of(
+    private static final List<Pattern> CREDENTIAL_PATTERNS = List.of(
             Pattern.compile("(?s)(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----).*?(?:-----END [A-Z ]{0,40}-----|\\z)"),
             Pattern.compile("(://)[^/\\s@\"]{1,1000}(?=@)"),
             Pattern.compile("(?i)((?:secret|password|token|signature|(?:secret|private|api|access)[._-]?key)"
@@ -32,9 +32,9 @@ public final class SecretRedactor {
     public SecretRedactor(Collection<String> secrets) {
         secretsByPrefix = secrets.stream()
                 .map(String::strip)
-                .filter(secret -> secret.length() >= CHARS_MIN)
+                .filter(secret -> secret.length() >= SECRET_CHARS_MIN)
                 .sorted(Comparator.comparingInt(String::length).reversed())
-                .collect(Collectors.groupingBy(secret -> secret.substring(0, CHARS_MIN)));
+                .collect(Collectors.groupingBy(secret -> secret.substring(0, SECRET_CHARS_MIN)));
     }
 
     public String redact(String text) {
@@ -50,7 +50,7 @@ public final class SecretRedactor {
             }
         }
         String result = kept.toString();
-        for (Pattern credential : CREDENTIALS) {
+        for (Pattern credential : CREDENTIAL_PATTERNS) {
             result = credential.matcher(result).replaceAll("$1" + MASK);
         }
         return result;
@@ -58,7 +58,7 @@ public final class SecretRedactor {
 
     /** Returns the length of the secret that starts at the given position, or 0 if none does. */
     private int secretLength(String text, int at) {
-        String prefix = text.substring(at, Math.min(text.length(), at + CHARS_MIN));
+        String prefix = text.substring(at, Math.min(text.length(), at + SECRET_CHARS_MIN));
         for (String secret : secretsByPrefix.getOrDefault(prefix, List.of())) {
             if (text.startsWith(secret, at)) {
                 return secret.length();

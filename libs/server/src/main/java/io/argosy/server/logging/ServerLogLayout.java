@@ -27,19 +27,19 @@ public final class ServerLogLayout extends PatternLayout {
 
     @Override
     public String doLayout(ILoggingEvent event) {
-        return format == LogFormat.JSON ? json(event) : super.doLayout(event);
+        return format == LogFormat.JSON ? formatAsJson(event) : super.doLayout(event);
     }
 
     /** Returns the event as a JSON object, followed by a line break. */
-    private static String json(ILoggingEvent event) {
+    private static String formatAsJson(ILoggingEvent event) {
         StringBuilder line = new StringBuilder(256);
-        field(line.append('{'), "time", TIME.format(event.getInstant()));
-        field(line.append(','), "level", event.getLevel().toString());
-        field(line.append(','), "thread", event.getThreadName());
-        field(line.append(','), "logger", event.getLoggerName());
-        field(line.append(','), "message", String.valueOf(event.getFormattedMessage()));
+        appendJsonField(line.append('{'), "time", TIME.format(event.getInstant()));
+        appendJsonField(line.append(','), "level", event.getLevel().toString());
+        appendJsonField(line.append(','), "thread", event.getThreadName());
+        appendJsonField(line.append(','), "logger", event.getLoggerName());
+        appendJsonField(line.append(','), "message", String.valueOf(event.getFormattedMessage()));
         if (event.getThrowableProxy() != null) {
-            field(line.append(','), "exception", ThrowableProxyUtil.asString(event.getThrowableProxy()));
+            appendJsonField(line.append(','), "exception", ThrowableProxyUtil.asString(event.getThrowableProxy()));
         }
         return line.append("}\n").toString();
     }
@@ -48,7 +48,7 @@ public final class ServerLogLayout extends PatternLayout {
      * Appends a field. Everything but printable ASCII is escaped, so that the line is valid in any locale, and a
      * client's text can neither start a new line nor control a terminal.
      */
-    private static void field(StringBuilder line, String name, String value) {
+    private static void appendJsonField(StringBuilder line, String name, String value) {
         line.append('"').append(name).append("\":\"");
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);

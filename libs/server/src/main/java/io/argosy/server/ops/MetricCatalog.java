@@ -308,7 +308,7 @@ public final class MetricCatalog {
          * @param matchers the label matchers, such as {@code job="argosy"}
          * @param window the rate window, such as {@code 5m}
          */
-        public String query(String matchers, String window) {
+        public String toPromQlQuery(String matchers, String window) {
             String series = "{" + matchers + (isPerConsumerGroup() ? ",group!~\"%REDRIVE%.*\"" : "") + "}";
             String value = switch (kind) {
                 case GAUGE -> name + series;

@@ -106,11 +106,11 @@ public final class MetricsAndHealthServer implements AutoCloseable {
         Map<String, String> problems = readiness.problems();
         String query = exchange.getRequestURI().getQuery();
         boolean ready = problems.keySet().stream().allMatch(name -> ("exclude=" + name).equals(query));
-        String body = (ready ? "ready\n" : "") + lines(problems) + lines(readiness.notes());
+        String body = (ready ? "ready\n" : "") + joinLines(problems) + joinLines(readiness.infoMessages());
         respond(exchange, ready ? 200 : 503, PLAIN_TEXT, body);
     }
 
-    private static String lines(Map<String, String> texts) {
+    private static String joinLines(Map<String, String> texts) {
         return texts.entrySet().stream()
                 .map(text -> text.getKey() + ": " + text.getValue() + "\n")
                 .collect(Collectors.joining());

@@ -14,7 +14,7 @@ public final class ReadinessChecks {
 
     private final CopyOnWriteArrayList<Check> checks = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Check> infoChecks = new CopyOnWriteArrayList<>();
-    private volatile Optional<String> closed = Optional.of("starting");
+    private volatile Optional<String> notServingReason = Optional.of("starting");
 
     /**
      * Adds a readiness check.
@@ -26,33 +26,33 @@ public final class ReadinessChecks {
     }
 
     /** Adds text to the readiness response. Unlike {@link #addCheck}, it does not affect readiness. */
-    public void addInfo(String name, Supplier<Optional<String>> note) {
+    public void addInfoCheck(String name, Supplier<Optional<String>> note) {
         infoChecks.add(new Check(name, note));
     }
 
     /** From now on, the process is ready whenever all registered checks pass. */
     public void markStarted() {
-        closed = Optional.empty();
+        notServingReason = Optional.empty();
     }
 
     /** Marks the process as not ready for the given reason, even if all registered checks pass. */
     public void close(String reason) {
-        closed = Optional.of(reason);
+        notServingReason = Optional.of(reason);
     }
 
     /** Returns the reasons why the process is not ready, by check name. The map is empty if the process is ready. */
     public Map<String, String> problems() {
         Map<String, String> problems = new LinkedHashMap<>();
-        closed.ifPresent(reason -> problems.put("process", reason));
+        notServingReason.ifPresent(reason -> problems.put("process", reason));
         evaluate(checks, problems);
         return problems;
     }
 
     /**
      * Returns the warnings that operators should see, but that do not affect readiness. Each key is the name under
-     * which the warning was registered with {@link #addInfo}, such as "disk".
+     * which the warning was registered with {@link #addInfoCheck}, such as "disk".
      */
-    public Map<String, String> notes() {
+    public Map<String, String> infoMessages() {
         Map<String, String> responses = new LinkedHashMap<>();
         evaluate(infoChecks, responses);
         return responses;

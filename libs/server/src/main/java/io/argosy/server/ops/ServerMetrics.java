@@ -51,7 +51,7 @@ public final class ServerMetrics implements AutoCloseable {
     }
 
     /** Registers a gauge that is evaluated on each scrape. */
-    public void gauge(String name, String description, DoubleSupplier value) {
+    public void registerGauge(String name, String description, DoubleSupplier value) {
         Gauge.builder(name, value, DoubleSupplier::getAsDouble)
                 .description(description)
                 .strongReference(true)

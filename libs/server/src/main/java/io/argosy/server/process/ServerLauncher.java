@@ -118,11 +118,11 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
             ServerArguments arguments = ServerArguments.parse(args);
             if (arguments.help()) {
                 out.print(usage());
-                return exited(ExitCode.OK);
+                return exitResult(ExitCode.OK);
             }
             if (arguments.version()) {
                 out.println("argosy " + name + " " + ServerVersion.current());
-                return exited(ExitCode.OK);
+                return exitResult(ExitCode.OK);
             }
             ResolvedConfig config = arguments.load(keys, environment);
             Starter starter = starterFactory.apply(config);
@@ -140,7 +140,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
                         warnings.isEmpty()
                                 ? "configuration is fine"
                                 : "configuration can be used, but look at the warnings");
-                return exited(ExitCode.OK);
+                return exitResult(ExitCode.OK);
             }
             log.info("starting {} version={} java={}", name, ServerVersion.current(), Runtime.version());
             config.explicitSettings().forEach(setting -> log.info("setting {}", setting));
@@ -151,15 +151,15 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
             String indent = System.lineSeparator() + "  ";
             report.accept("The " + name + " cannot start, its configuration is invalid:" + indent
                     + String.join(indent, e.problems()));
-            return exited(ExitCode.BAD_CONFIGURATION);
+            return exitResult(ExitCode.BAD_CONFIGURATION);
         } catch (ServerStartException e) {
             log.debug("start failed", e);
             report.accept("The " + name + " cannot start: " + e.getMessage());
-            return exited(e.exitCode());
+            return exitResult(e.exitCode());
         } catch (RuntimeException | Error e) {
             log.error("start failed", e);
             report.accept("The " + name + " cannot start: " + describe(e));
-            return exited(ExitCode.START_FAILED);
+            return exitResult(ExitCode.START_FAILED);
         }
     }
 
@@ -172,7 +172,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
         return failure instanceof LinkageError ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
-    private static StartResult exited(ExitCode code) {
+    private static StartResult exitResult(ExitCode code) {
         return new StartResult(code, Optional.empty());
     }
 

@@ -24,12 +24,12 @@ public final class ClientLanguageCodes {
 
     private ClientLanguageCodes() {}
 
-    public static int number(String name) {
+    public static int codeOf(String name) {
         int number = NAMES.indexOf(name);
         return number < 0 ? OTHER_LANGUAGE : number;
     }
 
-    public static String name(int number) {
+    public static String nameOf(int number) {
         return NAMES.get(number < 0 || number >= NAMES.size() ? OTHER_LANGUAGE : number);
     }
 
@@ -37,8 +37,8 @@ public final class ClientLanguageCodes {
      * Returns whether remoting clients in the given language treat a response that lacks a required field as a failure.
      * Clients in other languages read the missing field as 0.
      */
-    static boolean failsWithoutField(int number) {
-        String name = name(number);
+    static boolean failsOnMissingResponseField(int number) {
+        String name = nameOf(number);
         return name.equals("JAVA") || name.equals("GO");
     }
 
@@ -48,16 +48,16 @@ public final class ClientLanguageCodes {
      * cannot connect to it.
      */
     public static boolean supportsIpv6Hosts(int number, int version) {
-        return name(number).equals("JAVA") && version >= VERSION_4_6_0;
+        return nameOf(number).equals("JAVA") && version >= VERSION_4_6_0;
     }
 
     /** Returns whether the number is that of RocketMQ's C++ client, on which its Python client is also built. */
     public static boolean isCpp(int number) {
-        return name(number).equals("CPP");
+        return nameOf(number).equals("CPP");
     }
 
     /** Converts the version number in a remoting header to a RocketMQ version, for example 409 to {@code 4.9.8}. */
-    public static String version(int ordinal) {
+    public static String versionName(int ordinal) {
         int digits = 490 + (ordinal - VERSION_4_9_0) / 2;
         return digits < 300 ? "" : digits / 100 + "." + digits / 10 % 10 + "." + digits % 10;
     }
@@ -66,7 +66,7 @@ public final class ClientLanguageCodes {
      * Converts a RocketMQ version such as {@code 4.9.8} to its number in a remoting header. For a version in any other
      * form, returns the number that this server reports.
      */
-    public static int ordinal(String version) {
+    public static int versionOrdinal(String version) {
         return version.matches("[3-9]\\.\\d\\.\\d")
                 ? VERSION_4_9_0 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)
                 : RemotingFrame.SERVER_VERSION;

@@ -33,8 +33,8 @@ public final class EndTransactionHandler {
 
     private static final int ROLL_BACK = 12;
 
-    private static final int TICKET_BITS = 58;
-    private static final long PENDING_MARKER = 0x1fL << TICKET_BITS;
+    private static final int PENDING_MESSAGE_TICKET_BITS = 58;
+    private static final long SYNTHETIC_OFFSET_MARKER = 0x1fL << PENDING_MESSAGE_TICKET_BITS;
 
     private final String localBrokerGroup;
 
@@ -51,16 +51,16 @@ public final class EndTransactionHandler {
      * Encodes the broker's ID ("ticket") of a delayed or uncommitted transactional message so that it looks like a log
      * offset. RocketMQ clients expect such an offset inside the message ID that a send returns (ADR 29).
      */
-    public static long pendingPosition(long ticket) {
-        return PENDING_MARKER | ticket;
+    public static long syntheticOffsetOfPendingMessage(long ticket) {
+        return SYNTHETIC_OFFSET_MARKER | ticket;
     }
 
     /**
      * Decodes the ID ("ticket") of an uncommitted transactional message from the fake log position that the client was
      * given for it. Also accepts a plain ticket, which earlier versions gave out.
      */
-    public static long ticket(long position) {
-        return position & ((1L << TICKET_BITS) - 1);
+    public static long pendingMessageTicketOf(long position) {
+        return position & ((1L << PENDING_MESSAGE_TICKET_BITS) - 1);
     }
 
     /**
@@ -68,24 +68,25 @@ public final class EndTransactionHandler {
      * If the request is lost, the broker later asks for the outcome with a transaction status check.
      */
     void endTransaction(RemotingRequest request) {
-        int decision = (int) request.number("commitOrRollback");
+        int decision = (int) request.longField("commitOrRollback");
         if (decision != COMMIT && decision != ROLL_BACK) {
             request.respondOk(); // The producer has not decided yet.
             return;
         }
-        String messageId =
-                request.findField("transactionId").filter(id -> !id.isEmpty()).orElseGet(() -> request.text("msgId"));
-        int topicId = (int) request.number("tranStateTableOffset");
-        long ticket = ticket(request.number("commitLogOffset"));
-        String named = request.textOr("bname", "").split("/", -1)[0];
+        String messageId = request.findField("transactionId")
+                .filter(id -> !id.isEmpty())
+                .orElseGet(() -> request.stringField("msgId"));
+        int topicId = (int) request.longField("tranStateTableOffset");
+        long ticket = pendingMessageTicketOf(request.longField("commitLogOffset"));
+        String named = request.stringFieldOr("bname", "").split("/", -1)[0];
         String group = named.isEmpty() ? localBrokerGroup : named;
         EndTransactionRequest end = EndTransactionRequest.newBuilder()
                 .setMessageId(messageId)
-                .setTransactionId(group.isEmpty() ? "" : RecallHandleCodec.text(group, topicId, 0, ticket, messageId))
+                .setTransactionId(group.isEmpty() ? "" : RecallHandleCodec.encode(group, topicId, 0, ticket, messageId))
                 .setResolution(decision == COMMIT ? TransactionResolution.COMMIT : TransactionResolution.ROLLBACK)
                 .build();
-        String clientId = request.clientId(RemotingClientState.PRODUCER_PREFIX + request.text("producerGroup"));
-        request.call(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
+        String clientId = request.clientId(RemotingClientState.PRODUCER_PREFIX + request.stringField("producerGroup"));
+        request.callGrpcMethod(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
             if (response.getStatus().getCode() != Code.OK) {
                 log.debug(
                         "cannot commit or roll back a transaction as its producer requested messageId={} reason={}",
@@ -111,7 +112,7 @@ public final class EndTransactionHandler {
      * name), commitLogOffset (which identifies the transaction) and commitOrRollback.
      */
     static Pattern signedFieldsPattern(String brokerGroup, long ticket, TransactionResolution outcome) {
-        return Pattern.compile(Pattern.quote(brokerGroup) + "(/\\d{1,3})?" + pendingPosition(ticket)
+        return Pattern.compile(Pattern.quote(brokerGroup) + "(/\\d{1,3})?" + syntheticOffsetOfPendingMessage(ticket)
                 + (outcome == TransactionResolution.COMMIT ? COMMIT : ROLL_BACK));
     }
 }

@@ -56,11 +56,11 @@ final class FrameWriter {
             flush();
         }
         if (schedule) {
-            channel.executor().execute(this::scheduledFlush);
+            channel.executor().execute(this::runScheduledFlush);
         }
     }
 
-    private void scheduledFlush() {
+    private void runScheduledFlush() {
         synchronized (this) {
             flushScheduled = false;
         }
@@ -95,7 +95,7 @@ final class FrameWriter {
         while (next < frames.size() && buffer.readableBytes() < BUFFER_BYTES) {
             Pending pending = frames.get(next++);
             onWritten.add(pending.onWritten);
-            buffer.writeBytes(pending.frame.encodeHead());
+            buffer.writeBytes(pending.frame.encodePrefixAndHeader());
             if (pending.frame.body().size() >= BUFFER_BYTES) {
                 buffer =
                         wrappedBuffer(buffer, wrappedBuffer(pending.frame.body().asReadOnlyByteBuffer()));

@@ -9,13 +9,13 @@ public final class GoClientQuirks {
      * The requests for which RocketMQ's Go client mistakes an error response for success. Depending on the request, the
      * client would then skip a failed message, stop reading all its queues, or report a topic as created or deleted.
      */
-    private static final Set<RequestCode> UNCHECKED_REQUESTS = Set.of(
+    private static final Set<RequestCode> REQUESTS_IGNORING_RESPONSE_CODE = Set.of(
             RequestCode.SEND_BACK, RequestCode.LIST_CONSUMER_IDS, RequestCode.CREATE_TOPIC, RequestCode.DELETE_TOPIC);
 
     private GoClientQuirks() {}
 
     public static boolean isFromGoClient(RemotingFrame request) {
-        return ClientLanguageCodes.name(request.language()).equals("GO");
+        return ClientLanguageCodes.nameOf(request.language()).equals("GO");
     }
 
     /**
@@ -24,6 +24,8 @@ public final class GoClientQuirks {
      */
     static boolean ignoresResponseCode(RemotingFrame request) {
         return isFromGoClient(request)
-                && RequestCode.of(request).filter(UNCHECKED_REQUESTS::contains).isPresent();
+                && RequestCode.of(request)
+                        .filter(REQUESTS_IGNORING_RESPONSE_CODE::contains)
+                        .isPresent();
     }
 }

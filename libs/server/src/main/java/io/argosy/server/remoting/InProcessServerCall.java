@@ -36,7 +36,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     private final ScheduledExecutorService timer;
     private final ResponseListener responses;
     private ServerCall.@Nullable Listener<ByteString> handler;
-    private Context.@Nullable CancellableContext time;
+    private Context.@Nullable CancellableContext deadlineContext;
     // Guarded by this.
     private boolean closed;
 
@@ -60,7 +60,7 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
         Context.CancellableContext context = nanos == NO_DEADLINE
                 ? Context.ROOT.withCancellation()
                 : Context.ROOT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS, timer);
-        time = context;
+        deadlineContext = context;
         context.run(() -> handler = method.getServerCallHandler().startCall(this, headers));
         context.addListener(unused -> cancel(Status.DEADLINE_EXCEEDED), DIRECT_EXECUTOR);
     }
@@ -100,8 +100,8 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     }
 
     private void cancelContext() {
-        if (time != null) {
-            time.cancel(null);
+        if (deadlineContext != null) {
+            deadlineContext.cancel(null);
         }
     }
 

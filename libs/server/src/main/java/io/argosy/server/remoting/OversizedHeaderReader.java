@@ -16,16 +16,16 @@ final class OversizedHeaderReader {
      * The size of the fixed fields at the start of a binary remoting header, in bytes: code (2), language (1), version
      * (2), request ID, called opaque (4), and flag (4).
      */
-    private static final int BINARY_FIXED_BYTES = 13;
+    private static final int BINARY_HEADER_FIXED_BYTES = 13;
 
-    private static final int KEPT_BYTES_MAX = 1 << 10;
+    private static final int RETAINED_BYTES_MAX = 1 << 10;
     private static final int STRING_BYTES_MAX = 64;
 
     private final int headerLengthWord;
-    private final ByteBuffer retainedBytes = ByteBuffer.allocate(KEPT_BYTES_MAX);
+    private final ByteBuffer retainedBytes = ByteBuffer.allocate(RETAINED_BYTES_MAX);
     private int missingBytes;
 
-    private int depth;
+    private int jsonDepth;
     private boolean inString;
     private boolean escaped;
     private int stringBytes;
@@ -50,7 +50,7 @@ final class OversizedHeaderReader {
         int bytes = Math.min(missingBytes, in.readableBytes());
         missingBytes -= bytes;
         if (RemotingFrame.isBinary(headerLengthWord)) {
-            for (; bytes > 0 && retainedBytes.position() < BINARY_FIXED_BYTES; bytes--) {
+            for (; bytes > 0 && retainedBytes.position() < BINARY_HEADER_FIXED_BYTES; bytes--) {
                 retainedBytes.put(in.readByte());
             }
             in.skipBytes(bytes);
@@ -68,11 +68,11 @@ final class OversizedHeaderReader {
             return;
         }
         if (next == '}' || next == ']') {
-            depth--;
+            jsonDepth--;
         }
         retainByte(next);
         if (next == '{' || next == '[') {
-            depth++;
+            jsonDepth++;
         }
         inString = next == '"';
         stringBytes = 0;
@@ -84,7 +84,7 @@ final class OversizedHeaderReader {
             retainByte(next);
         } else if (++stringBytes <= STRING_BYTES_MAX) {
             retainByte(next);
-        } else if (stringBytes == STRING_BYTES_MAX + 1 && depth <= 1) {
+        } else if (stringBytes == STRING_BYTES_MAX + 1 && jsonDepth <= 1) {
             // Drop an overlong JSON string entirely instead of truncating it, because truncation could split an escape
             // sequence.
             retainedBytes.position(retainedBytes.position() - STRING_BYTES_MAX);
@@ -93,7 +93,7 @@ final class OversizedHeaderReader {
     }
 
     private void retainByte(byte next) {
-        if (depth > 1) {
+        if (jsonDepth > 1) {
             return;
         }
         if (!retainedBytes.hasRemaining()) {
@@ -108,7 +108,7 @@ final class OversizedHeaderReader {
      *
      * @throws IllegalArgumentException if the bytes were not a header
      */
-    RemotingFrame frame() {
+    RemotingFrame toFrame() {
         if (RemotingFrame.isBinary(headerLengthWord)) {
             retainedBytes.putInt(0).putInt(0); // Append an empty error text and an empty list of named fields.
         }

@@ -60,7 +60,8 @@ public interface RemotingAccessControl {
      *
      * @param signed authenticates the request even if access control is off; called only if the result depends on it
      */
-    default Optional<String> remoteRejection(Supplier<AuthenticationResult> signed, ClientConnection connection) {
+    default Optional<String> remoteClientRejectionReason(
+            Supplier<AuthenticationResult> signed, ClientConnection connection) {
         return Optional.empty();
     }
 
@@ -84,7 +85,7 @@ public interface RemotingAccessControl {
         return false;
     }
 
-    default RemotingAuditLog audit() {
+    default RemotingAuditLog auditLog() {
         return RemotingAuditLog.NONE;
     }
 

@@ -44,16 +44,16 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private static final Logger log = LoggerFactory.getLogger(RemotingConnection.class);
 
     /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(120);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
 
     /** How long a graceful close waits for the responses to requests in flight to be written. */
-    private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
      * The time after which a slow client is disconnected. It applies to a client that does not read its responses, and
      * to one that is still sending a single large frame.
      */
-    private static final long SLOW_READER_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long SLOW_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** How long a large request may wait for memory before it is rejected. Clients time out after 3 s. */
     private static final long MEMORY_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -67,14 +67,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * The maximum memory that one connection's unanswered requests may use. It is enough for one waiting pull request
      * for each of about 5,000 queues.
      */
-    private static final long HELD_BYTES_MAX = 4 << 20;
+    private static final long PENDING_REQUEST_BYTES_MAX = 4 << 20;
 
-    private static final String BROKERS_ONLY_TEXT =
+    private static final String NAME_SERVER_REJECTION_TEXT =
             "a name server does not accept messages or large requests: send them to a broker";
 
-    private final RemotingDispatcher clients;
+    private final RemotingDispatcher dispatcher;
     private final ClientConnection connection;
-    private final Optional<String> rejection;
+    private final Optional<String> connectionRejectionReason;
     private final RemotingClientState state;
 
     /** The running in-process gRPC calls of this connection's requests. Cancelled when the connection closes. */
@@ -112,11 +112,12 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** Present once a graceful close has begun. Volatile because other threads read it too. */
     private volatile Optional<ChannelPromise> closePromise = Optional.empty();
 
-    RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> rejection) {
-        this.clients = clients;
+    RemotingConnection(
+            RemotingDispatcher dispatcher, ClientConnection connection, Optional<String> connectionRejectionReason) {
+        this.dispatcher = dispatcher;
         this.connection = connection;
-        this.rejection = rejection;
-        this.state = clients.newClientState(this);
+        this.connectionRejectionReason = connectionRejectionReason;
+        this.state = dispatcher.newClientState(this);
     }
 
     private ChannelHandlerContext context() {
@@ -141,8 +142,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
         return "classic-" + connection.address();
     }
 
-    RemotingDispatcher clients() {
-        return clients;
+    RemotingDispatcher dispatcher() {
+        return dispatcher;
     }
 
     // ---- Reading frames from the client ----
@@ -155,16 +156,16 @@ public final class RemotingConnection extends ByteToMessageDecoder
         // clients up to 4.9.8 would keep waiting for responses for 30 s.
         setLinger(0);
         lastFrameNanos = System.nanoTime();
-        checkIdle(IDLE_NANOS);
+        checkIdle(IDLE_TIMEOUT_NANOS);
     }
 
     private void checkIdle(long nanos) {
         schedule(nanos, () -> {
-            long left = lastFrameNanos + IDLE_NANOS - System.nanoTime();
+            long left = lastFrameNanos + IDLE_TIMEOUT_NANOS - System.nanoTime();
             if (left > 0) {
                 checkIdle(left);
             } else {
-                end();
+                closeImmediately();
             }
         });
     }
@@ -198,13 +199,13 @@ public final class RemotingConnection extends ByteToMessageDecoder
         int headBytes = RemotingFrame.PREFIX_BYTES + RemotingFrame.headerBytes(second);
         if (headBytes > frameBytes) {
             log.debug("closing a connection that sends invalid frames address={}", connection.address());
-            end();
+            closeImmediately();
             in.skipBytes(in.readableBytes());
             return;
         }
         if (headBytes > HEADER_BYTES_MAX) {
             reject(
-                    RemotingResponseCode.ILLEGAL,
+                    RemotingResponseCode.INVALID_REQUEST,
                     "the request header has " + headBytes + " bytes, at most " + HEADER_BYTES_MAX
                             + " are allowed; the properties, tag and keys of a message can have "
                             + RemotingAttributeRules.BYTES_MAX + " bytes");
@@ -258,7 +259,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
             if (!header.read(in)) {
                 return;
             }
-            frame = header.frame();
+            frame = header.toFrame();
         } catch (IllegalArgumentException e) {
             closeOnMalformedFrame(in, e);
             return;
@@ -271,7 +272,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     private void closeOnMalformedFrame(ByteBuf in, IllegalArgumentException cause) {
         log.debug("a frame cannot be read, its connection is closed address={}", connection.address(), cause);
-        end();
+        closeImmediately();
         in.skipBytes(in.readableBytes());
     }
 
@@ -288,26 +289,26 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * until memory is available.
      */
     private boolean reserveFrameMemory(long frameBytes) {
-        if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || reservedBytes > 0) {
+        if (frameBytes <= ByteBudget.SMALL_RESERVATION_BYTES_MAX || reservedBytes > 0) {
             return true;
         }
         if (frameBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             reject(
-                    RemotingResponseCode.ILLEGAL,
+                    RemotingResponseCode.INVALID_REQUEST,
                     "the request has " + frameBytes + " bytes; the maximum message body size is "
                             + ClientListenerFactory.BODY_BYTES_MAX);
             return true;
         }
-        if (clients.isNameServer()) {
-            reject(RemotingResponseCode.UNKNOWN_CODE, BROKERS_ONLY_TEXT);
+        if (dispatcher.isNameServer()) {
+            reject(RemotingResponseCode.UNKNOWN_REQUEST_CODE, NAME_SERVER_REJECTION_TEXT);
             return true;
         }
         ByteBudget share = isUnauthenticated()
                 ? connection.limits().unauthenticatedBudget()
-                : connection.shareOf(connection.limits().requestBudget(), user());
+                : connection.perCallerBudgetOf(connection.limits().requestBudget(), user());
         frameMemory = Optional.of(share);
         if (share.tryReserve(frameBytes)) {
-            recordReservation(frameBytes);
+            recordMemoryReservation(frameBytes);
             return true;
         }
         awaitsMemory = true;
@@ -342,28 +343,30 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * cannot identify the user, because its signature also covers its body.
      */
     private boolean isUnauthenticated() {
-        return user().isEmpty() && clients.isAccessControlOn();
+        return user().isEmpty() && dispatcher.isAccessControlOn();
     }
 
     /**
      * Records that memory is reserved for a large incoming frame. Closes the connection if the frame does not arrive in
      * time, because other clients need that memory.
      */
-    private void recordReservation(long frameBytes) {
+    private void recordMemoryReservation(long frameBytes) {
         reservedBytes = frameBytes;
         int before = frameCount.get();
         schedule(
-                isUnauthenticated() ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX.toNanos() : SLOW_READER_NANOS,
+                isUnauthenticated()
+                        ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_TIMEOUT.toNanos()
+                        : SLOW_READER_TIMEOUT_NANOS,
                 () -> {
                     if (reservedBytes > 0 && frameCount.get() == before) {
-                        end();
+                        closeImmediately();
                     }
                 });
     }
 
     private void onMemoryGranted(long frameBytes) {
         pendingReservation = Optional.empty();
-        recordReservation(frameBytes);
+        recordMemoryReservation(frameBytes);
         if (context().isRemoved()) {
             releaseMemory();
         } else {
@@ -406,15 +409,15 @@ public final class RemotingConnection extends ByteToMessageDecoder
             return;
         }
         RemotingRequest request = startRequest(frame);
-        if (rejection.isPresent()) {
-            request.respond(RemotingResponseCode.ERROR, rejection.get());
-        } else if (clients.isNameServer() && RequestCode.isSend(frame)) {
-            request.respond(RemotingResponseCode.UNKNOWN_CODE, BROKERS_ONLY_TEXT);
-        } else if (retainedBytes.get() > HELD_BYTES_MAX) {
+        if (connectionRejectionReason.isPresent()) {
+            request.respond(RemotingResponseCode.ERROR, connectionRejectionReason.get());
+        } else if (dispatcher.isNameServer() && RequestCode.isSend(frame)) {
+            request.respond(RemotingResponseCode.UNKNOWN_REQUEST_CODE, NAME_SERVER_REJECTION_TEXT);
+        } else if (retainedBytes.get() > PENDING_REQUEST_BYTES_MAX) {
             request.respond(
                     RemotingResponseCode.BUSY, "too many requests of this connection are in flight, send again later");
         } else {
-            clients.dispatch(request);
+            dispatcher.dispatch(request);
         }
     }
 
@@ -431,7 +434,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     void respond(RemotingRequest request, RemotingFrame response) {
         if (request.frame.isOneWay()) {
-            request.onWritten();
+            request.onResponseWritten();
         } else {
             write(response, () -> onFinished(request));
         }
@@ -440,14 +443,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** Ends a request without a response, so that it times out in the client. */
     void dropRequest(RemotingRequest request) {
         if (request.frame.isOneWay()) {
-            request.onWritten();
+            request.onResponseWritten();
         } else {
             schedule(0, () -> onFinished(request));
         }
     }
 
     private void onFinished(RemotingRequest request) {
-        request.onWritten();
+        request.onResponseWritten();
         retainedBytes.addAndGet(-request.retainedBytes);
         if (inFlightRequests.decrementAndGet() == 0) {
             closePromise.ifPresent(this::finishClose);
@@ -462,7 +465,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     public void sendRequest(int code, Map<String, String> fields, ByteString body, Consumer<RemotingFrame> answered) {
         int opaque = requestIds.incrementAndGet();
         responseCallbacks.put(opaque, answered);
-        writeCounted(RemotingFrame.request(code, opaque, false, fields, body));
+        writeWithMemoryAccounting(RemotingFrame.request(code, opaque, false, fields, body));
         RemotingFrame silence = RemotingFrame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
                 .response(RemotingResponseCode.ERROR, "the client did not respond in time", Map.of(), ByteString.EMPTY);
         schedule(RESPONSE_TIMEOUT_NANOS, () -> {
@@ -473,7 +476,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     public void sendOneWay(int code, Map<String, String> fields, ByteString body) {
-        writeCounted(RemotingFrame.request(code, requestIds.incrementAndGet(), true, fields, body));
+        writeWithMemoryAccounting(RemotingFrame.request(code, requestIds.incrementAndGet(), true, fields, body));
     }
 
     private void write(RemotingFrame frame, Runnable written) {
@@ -495,9 +498,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
         int change = ++writabilityChanges;
         readIfPossible();
         if (!channel.channel().isWritable()) {
-            schedule(SLOW_READER_NANOS, () -> {
+            schedule(SLOW_READER_TIMEOUT_NANOS, () -> {
                 if (writabilityChanges == change) {
-                    end();
+                    closeImmediately();
                 }
             });
         }
@@ -522,14 +525,14 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * limit. May be called on any thread.
      */
     public ByteBudget responseMemory() {
-        return connection.limits().responses().forUser(user());
+        return connection.limits().responseBudget().forUser(user());
     }
 
     /**
      * Writes a request from this server to the client. The request's body counts against the memory limit for responses
      * until it has been written to the socket.
      */
-    private void writeCounted(RemotingFrame frame) {
+    private void writeWithMemoryAccounting(RemotingFrame frame) {
         ByteBudget responses = responseMemory();
         int bytes = frame.body().size();
         responses.forceReserve(bytes);
@@ -540,9 +543,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     /** Creates an in-process gRPC call on behalf of this connection's client. The caller must start it. */
     public InProcessServerCall newCall(MethodDescriptor<?, ?> method, InProcessServerCall.ResponseListener responses) {
-        var attributes = connection.attributes(context().channel().remoteAddress());
+        var attributes = connection.grpcCallAttributes(context().channel().remoteAddress());
         return new InProcessServerCall(
-                clients.method(method), attributes, context().executor(), responses);
+                dispatcher.grpcMethodDefinition(method), attributes, context().executor(), responses);
     }
 
     /** Returns whether a graceful close has begun. The connection closes once all its requests are answered. */
@@ -566,7 +569,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     // ---- closing ----
 
     /** Closes the connection immediately. The client reconnects, or uses another server. */
-    void end() {
+    void closeImmediately() {
         flushPending();
         var unused = context().close();
     }
@@ -584,7 +587,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     @Override
     public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
         log.debug("a connection broke address={}", connection.address(), cause);
-        end();
+        closeImmediately();
     }
 
     /**
@@ -598,7 +601,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         if (inFlightRequests.get() == 0) {
             finishClose(promise);
         } else {
-            schedule(DRAIN_NANOS, () -> finishClose(promise));
+            schedule(DRAIN_TIMEOUT_NANOS, () -> finishClose(promise));
         }
     }
 

@@ -45,7 +45,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
             List<ServerServiceDefinition> services,
             RouteSource routes,
             Supplier<Namespaces> namespaces,
-            RemotingAccessControl keys,
+            RemotingAccessControl accessControl,
             InstantSource clock) {}
 
     /**
@@ -53,14 +53,14 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
      *
      * @param group the name of the broker group to which this broker belongs
      * @param adminService the admin service, which checks the permissions of its callers
-     * @param closed supplies the reason why remoting clients are not accepted yet, or empty if they are accepted
+     * @param notReadyReason supplies the reason why remoting clients are not accepted yet, or empty if they are accepted
      */
     public record BrokerExtension(
             String group,
             Map<RequestCode, Consumer<RemotingRequest>> handlers,
             Function<RemotingConnection, RemotingClientState> clientStates,
             Supplier<ServerServiceDefinition> adminService,
-            Supplier<Optional<String>> closed) {}
+            Supplier<Optional<String>> notReadyReason) {}
 
     private final Dependencies dependencies;
     private final Optional<BrokerExtension> broker;
@@ -75,9 +75,9 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     public RemotingDispatcher(Dependencies dependencies, Optional<BrokerExtension> broker) {
         this.dependencies = dependencies;
         this.broker = broker;
-        authenticator = new RequestAuthenticator(dependencies.keys, dependencies.clock);
-        RemotingRouteHandler routes = new RemotingRouteHandler(dependencies.routes, dependencies.keys);
-        handlers.put(RequestCode.GET_ROUTE, routes::route);
+        authenticator = new RequestAuthenticator(dependencies.accessControl, dependencies.clock);
+        RemotingRouteHandler routes = new RemotingRouteHandler(dependencies.routes, dependencies.accessControl);
+        handlers.put(RequestCode.GET_ROUTE, routes::handleRouteRequest);
         handlers.put(RequestCode.GET_CLUSTER_INFO, routes::listBrokers);
         handlers.put(RequestCode.LIST_SYSTEM_TOPICS, RemotingRouteHandler::listSystemTopics);
         // A request to delete a topic's route succeeds without any effect, because name servers learn of deleted topics
@@ -107,12 +107,12 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         return dependencies.namespaces.get();
     }
 
-    private Optional<String> closed() {
-        return broker.flatMap(own -> own.closed.get());
+    private Optional<String> notReadyReason() {
+        return broker.flatMap(own -> own.notReadyReason.get());
     }
 
     void dispatch(RemotingRequest request) {
-        if (closed().isPresent()
+        if (notReadyReason().isPresent()
                 && RequestCode.GET_ROUTE.matches(request.frame)
                 && request.frame.body().isEmpty()) {
             // Delay the route request instead of rejecting it. A route lookup is a client's first request, and a new
@@ -124,7 +124,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     }
 
     private void dispatchIfOpen(RemotingRequest request) {
-        Optional<String> closed = closed();
+        Optional<String> closed = notReadyReason();
         if (closed.isPresent()) {
             request.respond(RemotingResponseCode.ERROR, "remoting clients are not accepted yet: " + closed.get());
             return;
@@ -132,7 +132,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         Optional<RequestCode> code = RequestCode.of(request.frame);
         if (code.isEmpty()) {
             request.respond(
-                    RemotingResponseCode.UNKNOWN_CODE,
+                    RemotingResponseCode.UNKNOWN_REQUEST_CODE,
                     "Argosy does not support request " + request.frame.code()
                             + " of remoting clients; see docs/reference/compatibility.md");
             return;
@@ -145,7 +145,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
 
     private static void rejectAtNameServer(RemotingRequest request) {
         request.respond(
-                RemotingResponseCode.UNKNOWN_CODE,
+                RemotingResponseCode.UNKNOWN_REQUEST_CODE,
                 RequestCode.HEARTBEAT.matches(request.frame)
                         ? "a name server does not accept heartbeats: send them to brokers"
                         : "a name server cannot serve this request: give the tool the addresses of replicas, such as"
@@ -154,11 +154,11 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
 
     /** Returns whether access control is enabled, either enforcing permissions or only logging violations. */
     boolean isAccessControlOn() {
-        return dependencies.keys.authorizesRoutes();
+        return dependencies.accessControl.authorizesRoutes();
     }
 
     @SuppressWarnings("unchecked") // All services of the port have bytes as requests and responses.
-    ServerMethodDefinition<ByteString, ByteString> method(MethodDescriptor<?, ?> method) {
+    ServerMethodDefinition<ByteString, ByteString> grpcMethodDefinition(MethodDescriptor<?, ?> method) {
         for (ServerServiceDefinition service : dependencies.services) {
             ServerMethodDefinition<?, ?> found = service.getMethod(method.getFullMethodName());
             if (found != null) {
@@ -175,11 +175,11 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
      * Builds the headers for an in-process gRPC call on behalf of a remoting request. They carry the client's ID,
      * language, version, namespace and user.
      */
-    Metadata headers(RemotingRequest request, String clientId) {
+    Metadata grpcHeaders(RemotingRequest request, String clientId) {
         Metadata headers = new Metadata();
         headers.put(ClientHeaders.CLIENT_ID, clientId);
-        headers.put(ClientHeaders.LANGUAGE, ClientLanguageCodes.name(request.frame.language()));
-        headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguageCodes.version(request.frame.version()));
+        headers.put(ClientHeaders.LANGUAGE, ClientLanguageCodes.nameOf(request.frame.language()));
+        headers.put(ClientHeaders.CLIENT_VERSION, ClientLanguageCodes.versionName(request.frame.version()));
         headers.put(ClientHeaders.ARRIVAL_MILLIS, dependencies.clock.millis());
         headers.put(
                 ClientHeaders.REMOTE,
@@ -190,7 +190,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         }
         if (!request.user.isEmpty()) {
             headers.put(ClientHeaders.CERTIFICATE_USER, request.user);
-            headers.put(ClientHeaders.CERT_ISSUED_MILLIS, request.userSinceMillis);
+            headers.put(ClientHeaders.CERT_ISSUED_MILLIS, request.credentialValidSinceMillis);
         } else if (RequestCode.GET_ROUTE.matches(request.frame)
                 || (isNameServer() && EndTransactionHandler.isRelayedWithSignature(request.frame))) {
             RequestAuthenticator.forwardSignature(request, headers);

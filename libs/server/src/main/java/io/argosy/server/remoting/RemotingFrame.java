@@ -17,7 +17,7 @@ import java.util.Set;
  * <p>The binary header has this layout, in bytes: code (2), language (1), version (2), opaque (4), flag (4), remark (4
  * + n), all fields (4 + n), each as name (2 + n) and value (4 + n).
  *
- * @param binary whether the header is binary instead of JSON; a response has the format of its request
+ * @param hasBinaryHeader whether the header is binary instead of JSON; a response has the format of its request
  * @param code the request code or response code
  * @param language the sender's language, as numbered by {@link ClientLanguageCodes}
  * @param version the number that stands for the sender's RocketMQ version
@@ -26,7 +26,7 @@ import java.util.Set;
  * @param fields the header fields, which depend on the code
  */
 public record RemotingFrame(
-        boolean binary,
+        boolean hasBinaryHeader,
         int code,
         int language,
         int version,
@@ -46,18 +46,18 @@ public record RemotingFrame(
     static final int PREFIX_BYTES = 8;
 
     /** The fixed-length part of a binary header, including the lengths of the remark and of the named fields. */
-    private static final int BINARY_FIXED_BYTES = 21;
+    private static final int BINARY_HEADER_FIXED_BYTES = 21;
 
-    private static final int HELD_BYTES_MIN = 500;
+    private static final int MEMORY_OVERHEAD_BYTES = 500;
     private static final int RESPONSE_FLAG = 1;
     private static final int ONE_WAY_FLAG = 2;
-    private static final int HEADER_LENGTH = 0xff_ffff;
+    private static final int HEADER_LENGTH_MASK = 0xff_ffff;
 
     /**
      * The full names of the header fields that compact send and reply requests abbreviate to one letter. Index 0 is the
      * field {@code a}, index 1 is {@code b}, and so on.
      */
-    private static final List<String> SHORT_NAMES = List.of(
+    private static final List<String> FULL_FIELD_NAMES_BY_LETTER = List.of(
             "producerGroup",
             "topic",
             "defaultTopic",
@@ -84,14 +84,16 @@ public record RemotingFrame(
         Map<String, String> named = new HashMap<>();
         fields.forEach((name, value) -> {
             int at = name.length() == 1 ? name.charAt(0) - 'a' : -1;
-            named.put(at >= 0 && at < SHORT_NAMES.size() ? SHORT_NAMES.get(at) : name, value);
+            named.put(
+                    at >= 0 && at < FULL_FIELD_NAMES_BY_LETTER.size() ? FULL_FIELD_NAMES_BY_LETTER.get(at) : name,
+                    value);
         });
         return named;
     }
 
     /** Estimates the memory that this request frame uses until it is answered, excluding its body. */
     long retainedBytes() {
-        long bytes = HELD_BYTES_MIN;
+        long bytes = MEMORY_OVERHEAD_BYTES;
         for (Map.Entry<String, String> field : fields.entrySet()) {
             bytes += field.getKey().length() + field.getValue().length();
         }
@@ -104,14 +106,15 @@ public record RemotingFrame(
     }
 
     public RemotingFrame response(int result, String reason, Map<String, String> results, ByteString content) {
-        return new RemotingFrame(binary, result, 0, SERVER_VERSION, opaque, RESPONSE_FLAG, reason, results, content);
+        return new RemotingFrame(
+                hasBinaryHeader, result, 0, SERVER_VERSION, opaque, RESPONSE_FLAG, reason, results, content);
     }
 
     /** Returns a copy without the body and error text, and with only the header fields in {@code names}. */
     RemotingFrame withoutContent(Set<String> names) {
         Map<String, String> kept = new HashMap<>(fields);
         kept.keySet().retainAll(names);
-        return new RemotingFrame(binary, code, language, version, opaque, flag, "", kept, ByteString.EMPTY);
+        return new RemotingFrame(hasBinaryHeader, code, language, version, opaque, flag, "", kept, ByteString.EMPTY);
     }
 
     public boolean isResponse() {
@@ -124,7 +127,7 @@ public record RemotingFrame(
 
     /** Extracts the header length from the second 32-bit word of a frame. */
     public static int headerBytes(int second) {
-        return second & HEADER_LENGTH;
+        return second & HEADER_LENGTH_MASK;
     }
 
     /** Returns whether a frame's second 32-bit word announces a binary header instead of a JSON header. */
@@ -161,13 +164,13 @@ public record RemotingFrame(
         RemotingJson header = RemotingJson.parse(text);
         return new RemotingFrame(
                 false,
-                (int) header.number("code"),
-                ClientLanguageCodes.number(header.text("language").orElse("")),
-                (int) header.number("version"),
-                (int) header.number("opaque"),
-                (int) header.number("flag"),
+                (int) header.getLong("code"),
+                ClientLanguageCodes.codeOf(header.text("language").orElse("")),
+                (int) header.getLong("version"),
+                (int) header.getLong("opaque"),
+                (int) header.getLong("flag"),
                 header.text("remark").orElse(""),
-                header.object("extFields").toStringMap(),
+                header.getObject("extFields").toStringMap(),
                 ByteString.EMPTY);
     }
 
@@ -177,12 +180,12 @@ public record RemotingFrame(
         int version = header.getShort();
         int opaque = header.getInt();
         int flag = header.getInt();
-        String remark = text(header, header.getInt());
+        String remark = readString(header, header.getInt());
         int end = header.getInt() + header.position();
         Map<String, String> fields = new LinkedHashMap<>();
         while (header.position() < end) {
-            String name = text(header, header.getShort());
-            fields.put(name, text(header, header.getInt()));
+            String name = readString(header, header.getShort());
+            fields.put(name, readString(header, header.getInt()));
         }
         return new RemotingFrame(true, code, language, version, opaque, flag, remark, fields, ByteString.EMPTY);
     }
@@ -193,7 +196,7 @@ public record RemotingFrame(
      * @param in a buffer that wraps a whole array
      */
     @SuppressWarnings("ByteBufferBackingArray")
-    private static String text(ByteBuffer in, int length) {
+    private static String readString(ByteBuffer in, int length) {
         if (length < 0 || length > in.remaining()) {
             throw new BufferUnderflowException();
         }
@@ -203,15 +206,15 @@ public record RemotingFrame(
     }
 
     public RemotingFrame withBody(ByteString content) {
-        return new RemotingFrame(binary, code, language, version, opaque, flag, remark, fields, content);
+        return new RemotingFrame(hasBinaryHeader, code, language, version, opaque, flag, remark, fields, content);
     }
 
     /** Encodes everything that precedes the body: the frame length, the header length and the header. */
-    public byte[] encodeHead() {
-        byte[] header = binary ? encodeBinary() : encodeJson().getBytes(UTF_8);
+    public byte[] encodePrefixAndHeader() {
+        byte[] header = hasBinaryHeader ? encodeBinary() : encodeJson().getBytes(UTF_8);
         return ByteBuffer.allocate(PREFIX_BYTES + header.length)
                 .putInt(Integer.BYTES + header.length + body.size())
-                .putInt((binary ? 1 << 24 : 0) | header.length)
+                .putInt((hasBinaryHeader ? 1 << 24 : 0) | header.length)
                 .put(header)
                 .array();
     }
@@ -222,14 +225,14 @@ public record RemotingFrame(
         String comma = "";
         for (Map.Entry<String, String> field : fields.entrySet()) {
             out.append(comma);
-            RemotingJson.quote(out, field.getKey()).append(':');
-            RemotingJson.quote(out, field.getValue());
+            RemotingJson.appendQuoted(out, field.getKey()).append(':');
+            RemotingJson.appendQuoted(out, field.getValue());
             comma = ",";
         }
         out.append("},\"flag\":").append(flag);
         out.append(",\"language\":\"JAVA\",\"opaque\":").append(opaque);
         if (!remark.isEmpty()) {
-            RemotingJson.quote(out.append(",\"remark\":"), remark);
+            RemotingJson.appendQuoted(out.append(",\"remark\":"), remark);
         }
         return out.append(",\"serializeTypeCurrentRPC\":\"JSON\",\"version\":")
                 .append(version)
@@ -249,7 +252,7 @@ public record RemotingFrame(
             fieldsBytes += Short.BYTES + name.length + Integer.BYTES + value.length;
         }
         byte[] text = remark.getBytes(UTF_8);
-        ByteBuffer out = ByteBuffer.allocate(BINARY_FIXED_BYTES + text.length + fieldsBytes)
+        ByteBuffer out = ByteBuffer.allocate(BINARY_HEADER_FIXED_BYTES + text.length + fieldsBytes)
                 .putShort((short) code)
                 .put((byte) language)
                 .putShort((short) version)

@@ -29,7 +29,7 @@ public record RemotingJson(Map<String, Object> members) {
      */
     public static RemotingJson parse(String text) {
         Reader reader = new Reader(text);
-        Object value = reader.value(0);
+        Object value = reader.readValue(0);
         reader.expectEnd();
         if (value instanceof RemotingJson object) {
             return object;
@@ -44,7 +44,7 @@ public record RemotingJson(Map<String, Object> members) {
                 : Optional.of(value.toString());
     }
 
-    public long number(String name) {
+    public long getLong(String name) {
         return members.get(name) instanceof Number number ? number.longValue() : 0;
     }
 
@@ -52,11 +52,11 @@ public record RemotingJson(Map<String, Object> members) {
         return Boolean.TRUE.equals(members.get(name));
     }
 
-    public RemotingJson object(String name) {
+    public RemotingJson getObject(String name) {
         return members.get(name) instanceof RemotingJson object ? object : EMPTY;
     }
 
-    public List<RemotingJson> objects(String name) {
+    public List<RemotingJson> getObjectList(String name) {
         List<RemotingJson> objects = new ArrayList<>();
         if (members.get(name) instanceof List<?> values) {
             for (Object value : values) {
@@ -75,7 +75,7 @@ public record RemotingJson(Map<String, Object> members) {
         return texts;
     }
 
-    static StringBuilder quote(StringBuilder out, String text) {
+    static StringBuilder appendQuoted(StringBuilder out, String text) {
         out.append('"');
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
@@ -97,10 +97,10 @@ public record RemotingJson(Map<String, Object> members) {
     }
 
     public static String quoted(String text) {
-        return quote(new StringBuilder(text.length() + 2), text).toString();
+        return appendQuoted(new StringBuilder(text.length() + 2), text).toString();
     }
 
-    public static String array(Collection<String> texts) {
+    public static String formatStringArray(Collection<String> texts) {
         return '[' + join(texts, RemotingJson::quoted) + ']';
     }
 
@@ -121,18 +121,18 @@ public record RemotingJson(Map<String, Object> members) {
             this.text = text;
         }
 
-        Object value(int depth) {
+        Object readValue(int depth) {
             if (depth > DEPTH_MAX) {
                 throw syntaxError("is nested too deeply");
             }
             return switch (peek()) {
-                case '{' -> object(depth);
+                case '{' -> readObject(depth);
                 case '[' -> readArray(depth);
                 case '"' -> readString();
                 case 't' -> readLiteral("true", true);
                 case 'f' -> readLiteral("false", false);
                 case 'n' -> readLiteral("null", JSON_NULL);
-                default -> number();
+                default -> readNumber();
             };
         }
 
@@ -143,7 +143,7 @@ public record RemotingJson(Map<String, Object> members) {
             }
         }
 
-        private RemotingJson object(int depth) {
+        private RemotingJson readObject(int depth) {
             Map<String, Object> members = new LinkedHashMap<>();
             position++;
             while (peek() != '}') {
@@ -152,9 +152,10 @@ public record RemotingJson(Map<String, Object> members) {
                 }
                 // RocketMQ clients send nonstandard JSON, in which a key may also be an unquoted number or an object
                 // that names a queue.
-                String name = (peek() == '"' ? readString() : peek() == '{' ? value(depth + 1) : number()).toString();
+                String name =
+                        (peek() == '"' ? readString() : peek() == '{' ? readValue(depth + 1) : readNumber()).toString();
                 expect(':');
-                members.put(name, value(depth + 1));
+                members.put(name, readValue(depth + 1));
             }
             position++;
             return new RemotingJson(members);
@@ -167,7 +168,7 @@ public record RemotingJson(Map<String, Object> members) {
                 if (!values.isEmpty()) {
                     expect(',');
                 }
-                values.add(value(depth + 1));
+                values.add(readValue(depth + 1));
             }
             position++;
             return values;
@@ -207,7 +208,7 @@ public record RemotingJson(Map<String, Object> members) {
             };
         }
 
-        private Number number() {
+        private Number readNumber() {
             int begin = position;
             while (position < text.length() && "+-.eE0123456789".indexOf(text.charAt(position)) >= 0) {
                 position++;

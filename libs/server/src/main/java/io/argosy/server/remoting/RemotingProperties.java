@@ -10,14 +10,14 @@ public final class RemotingProperties {
 
     public static final String TAGS = "TAGS";
     public static final String KEYS = "KEYS";
-    public static final String ID = "UNIQ_KEY";
+    public static final String UNIQUE_MESSAGE_ID = "UNIQ_KEY";
     public static final String CLUSTER = "CLUSTER";
-    public static final String TRACE = "TRACE_ON";
+    public static final String TRACE_ENABLED = "TRACE_ON";
     public static final String REGION = "MSG_REGION";
-    public static final String WAIT = "WAIT";
+    public static final String WAIT_FOR_STORE = "WAIT";
     public static final String ORDER_KEY = "__SHARDINGKEY";
     public static final String RETRY_TOPIC = "RETRY_TOPIC";
-    public static final String ORIGIN_ID = "ORIGIN_MESSAGE_ID";
+    public static final String ORIGIN_MESSAGE_ID = "ORIGIN_MESSAGE_ID";
     public static final String PRODUCER_GROUP = "PGROUP";
     public static final String HALF_MESSAGE = "TRAN_MSG";
 
@@ -25,17 +25,17 @@ public final class RemotingProperties {
      * The property that a client adds to a transactional message after the broker has stored it. Its presence shows
      * that the message was sent before.
      */
-    public static final String SENT_BEFORE = "__transactionId__";
+    public static final String RESENT_TRANSACTION_MARKER = "__transactionId__";
 
     public static final String REPLY_TO = "REPLY_TO_CLIENT";
 
-    public static final String DELAY = "DELAY";
+    public static final String DELAY_LEVEL = "DELAY";
     public static final String DELAY_SECONDS = "TIMER_DELAY_SEC";
     public static final String DELAY_MILLIS = "TIMER_DELAY_MS";
     public static final String DELIVER_MILLIS = "TIMER_DELIVER_MS";
 
     /** On Apache RocketMQ, the ID of another delayed message that this delayed message cancels. */
-    public static final String CANCEL_TARGET = "TIMER_DEL_UNIQKEY";
+    public static final String DELAYED_MESSAGE_TO_CANCEL = "TIMER_DEL_UNIQKEY";
 
     private static final char VALUE_SEPARATOR = 1;
     private static final char PROPERTY_SEPARATOR = 2;
@@ -60,7 +60,7 @@ public final class RemotingProperties {
         return properties;
     }
 
-    /** Returns the size in UTF-8 bytes of the properties as {@link #text} encodes them. */
+    /** Returns the size in UTF-8 bytes of the properties as {@link #encode} encodes them. */
     public static long encodedBytes(Map<String, String> properties) {
         long bytes = 0;
         for (Map.Entry<String, String> property : properties.entrySet()) {
@@ -71,7 +71,7 @@ public final class RemotingProperties {
         return bytes;
     }
 
-    public static String text(Map<String, String> properties) {
+    public static String encode(Map<String, String> properties) {
         StringBuilder out = new StringBuilder(128);
         properties.forEach((name, value) ->
                 out.append(name).append(VALUE_SEPARATOR).append(value).append(PROPERTY_SEPARATOR));

@@ -42,9 +42,9 @@ public final class RemotingRequest {
      */
     private static final Map<String, String> CPP_OFFSET_QUERY_FAILED = Map.of("offset", "-2");
 
-    private static final String HAS_NAMESPACE = "nsd";
+    private static final String HAS_NAMESPACE_FIELD = "nsd";
     private static final String NAMESPACE = "ns";
-    private static final Set<String> NAMESPACE_FIELDS = Set.of(HAS_NAMESPACE, NAMESPACE);
+    private static final Set<String> NAMESPACE_FIELDS = Set.of(HAS_NAMESPACE_FIELD, NAMESPACE);
 
     public final RemotingConnection connection;
     public final RemotingFrame frame;
@@ -62,16 +62,16 @@ public final class RemotingRequest {
      * The time since which the user's credential is known to be valid, for revocation checks. For an access key, that
      * is when the key was verified. For a client certificate, it is when the certificate was issued.
      */
-    volatile long userSinceMillis;
+    volatile long credentialValidSinceMillis;
 
     private final List<Runnable> writeCallbacks = new ArrayList<>(1);
-    /** Whether the response has been written or the connection has closed. Guarded by {@code whenWritten}. */
-    private boolean isWritten;
+    /** Whether the response has been written or the connection has closed. Guarded by {@code whenResponseWritten}. */
+    private boolean isResponseWritten;
 
     private final AtomicBoolean answered = new AtomicBoolean();
 
     /** Receives the reason if an in-process gRPC call for this request ends without a response. */
-    private volatile Consumer<String> failure = reason -> respond(RemotingResponseCode.ERROR, reason);
+    private volatile Consumer<String> failureHandler = reason -> respond(RemotingResponseCode.ERROR, reason);
 
     /**
      * The action to run if an in-process gRPC call for this request is rejected for invalid credentials or missing
@@ -98,30 +98,31 @@ public final class RemotingRequest {
         return Optional.ofNullable(fields.get(name));
     }
 
-    public String text(String name) {
-        return findField(name).orElseThrow(() -> RemotingResponseCode.illegal("the field " + name + " is missing"));
+    public String stringField(String name) {
+        return findField(name)
+                .orElseThrow(() -> RemotingResponseCode.invalidRequestError("the field " + name + " is missing"));
     }
 
-    public String textOr(String name, String other) {
+    public String stringFieldOr(String name, String other) {
         return findField(name).orElse(other);
     }
 
-    public long number(String name) {
-        return number(name, text(name));
+    public long longField(String name) {
+        return longField(name, stringField(name));
     }
 
-    public long numberOr(String name, long other) {
+    public long longFieldOr(String name, long other) {
         return findField(name)
                 .filter(text -> !text.equals("null"))
-                .map(text -> number(name, text))
+                .map(text -> longField(name, text))
                 .orElse(other);
     }
 
-    private static long number(String name, String text) {
+    private static long longField(String name, String text) {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
-            throw RemotingResponseCode.illegal("the field " + name + " is not a number: " + text);
+            throw RemotingResponseCode.invalidRequestError("the field " + name + " is not a number: " + text);
         }
     }
 
@@ -131,13 +132,13 @@ public final class RemotingRequest {
 
     public RemotingJson body() {
         if (frame.body().size() > TEXT_BYTES_MAX) {
-            throw RemotingResponseCode.illegal("the body has " + frame.body().size() + " bytes; " + TEXT_BYTES_MAX
-                    + " are allowed in this request");
+            throw RemotingResponseCode.invalidRequestError("the body has "
+                    + frame.body().size() + " bytes; " + TEXT_BYTES_MAX + " are allowed in this request");
         }
         try {
             return RemotingJson.parse(frame.body().toStringUtf8());
         } catch (IllegalArgumentException e) {
-            throw RemotingResponseCode.illegal("the body cannot be read: " + e.getMessage());
+            throw RemotingResponseCode.invalidRequestError("the body cannot be read: " + e.getMessage());
         }
     }
 
@@ -146,12 +147,12 @@ public final class RemotingRequest {
      * clients prefix topic and group names with the namespace instead.
      */
     public String namespace() {
-        return booleanField(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
+        return booleanField(HAS_NAMESPACE_FIELD) ? stringFieldOr(NAMESPACE, "") : "";
     }
 
     /** Returns a topic or group name that the client sent, qualified with the client's namespace where one applies. */
-    public String fullName(String name) {
-        return connection.clients().namespaces().fullName(namespace(), name);
+    public String namespacedName(String name) {
+        return connection.dispatcher().namespaces().fullName(namespace(), name);
     }
 
     /**
@@ -159,7 +160,7 @@ public final class RemotingRequest {
      * groups. Otherwise returns an empty string.
      */
     public String isolatedNamespace() {
-        return connection.clients().namespaces().isolated(namespace());
+        return connection.dispatcher().namespaces().isolated(namespace());
     }
 
     /**
@@ -171,13 +172,13 @@ public final class RemotingRequest {
     }
 
     /** Returns the client's address, as {@code host:port}. */
-    public String address() {
+    public String clientAddress() {
         return connection.client().address();
     }
 
     /** Returns the gRPC headers that identify the client of this request. */
-    public Metadata headers(String clientId) {
-        return connection.clients().headers(this, clientId);
+    public Metadata grpcHeaders(String clientId) {
+        return connection.dispatcher().grpcHeaders(this, clientId);
     }
 
     public static Resource resource(String name) {
@@ -215,25 +216,25 @@ public final class RemotingRequest {
             // take any error to mean that no offset is committed, and would skip unread messages.
             log.debug(
                     "cannot return the committed offset to a remoting consumer group={} address={} reason={}",
-                    textOr("consumerGroup", ""),
-                    address(),
+                    stringFieldOr("consumerGroup", ""),
+                    clientAddress(),
                     cause);
-            if (ClientLanguageCodes.failsWithoutField(frame.language())) {
+            if (ClientLanguageCodes.failsOnMissingResponseField(frame.language())) {
                 connection.respond(this, frame.response(SUCCESS, cause, Map.of(), ByteString.EMPTY));
             } else if (ClientLanguageCodes.isCpp(frame.language())) {
                 connection.respond(this, frame.response(SUCCESS, cause, CPP_OFFSET_QUERY_FAILED, ByteString.EMPTY));
             } else {
-                connection.end();
+                connection.closeImmediately();
             }
         } else if (code != SUCCESS && GoClientQuirks.ignoresResponseCode(frame)) {
             log.debug(
                     "a failed request of a Go client gets no response code={} address={} reason={}",
                     frame.code(),
-                    address(),
+                    clientAddress(),
                     cause);
             connection.dropRequest(this);
         } else {
-            int sent = RequestCode.isSend(frame) ? RemotingResponseCode.forProducer(code, cause) : code;
+            int sent = RequestCode.isSend(frame) ? RemotingResponseCode.toSendResponseCode(code, cause) : code;
             connection.respond(this, frame.response(sent, cause, fields, body));
         }
     }
@@ -262,7 +263,7 @@ public final class RemotingRequest {
 
     /** Fails this request because one of its in-process calls returned no usable response. */
     public void fail(String reason) {
-        failure.accept(reason);
+        failureHandler.accept(reason);
     }
 
     /**
@@ -272,10 +273,10 @@ public final class RemotingRequest {
     public RemotingRequest detachedCopy(Consumer<String> failed) {
         RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(NAMESPACE_FIELDS));
         beside.user = user;
-        beside.userSinceMillis = userSinceMillis;
+        beside.credentialValidSinceMillis = credentialValidSinceMillis;
         beside.answered.set(true);
-        beside.onWritten(); // A detached request has no response to write.
-        beside.failure = failed;
+        beside.onResponseWritten(); // A detached request has no response to write.
+        beside.failureHandler = failed;
         return beside;
     }
 
@@ -284,10 +285,10 @@ public final class RemotingRequest {
     }
 
     /** Called when the connection has written the response, or has closed. */
-    void onWritten() {
+    void onResponseWritten() {
         List<Runnable> actions;
         synchronized (writeCallbacks) {
-            isWritten = true;
+            isResponseWritten = true;
             actions = List.copyOf(writeCallbacks);
             writeCallbacks.clear();
         }
@@ -305,7 +306,7 @@ public final class RemotingRequest {
     // ---- In-process gRPC calls that handle the request ----
 
     /** Makes an in-process gRPC call that has one response; see {@link #callStreaming}. */
-    public <A> void call(
+    public <A> void callGrpcMethod(
             MethodDescriptor<?, A> method,
             String clientId,
             MessageLite message,
@@ -344,10 +345,11 @@ public final class RemotingRequest {
                 String reason = String.valueOf(status.getDescription());
                 switch (status.getCode()) {
                     case OK -> {
-                        whenWritten(call[0]::onResponsesRead);
+                        whenResponseWritten(call[0]::onResponsesRead);
                         runOrFail(() -> answered.accept(messages));
                     }
-                    case PERMISSION_DENIED, UNAUTHENTICATED -> (isAnswered() ? failure : onDenied).accept(reason);
+                    case PERMISSION_DENIED, UNAUTHENTICATED ->
+                        (isAnswered() ? failureHandler : onDenied).accept(reason);
                     case DEADLINE_EXCEEDED -> fail("no leader responded in time");
                     default -> fail(reason);
                 }
@@ -356,7 +358,7 @@ public final class RemotingRequest {
         call[0] = started;
 
         connection.calls.add(started);
-        started.start(headers(clientId), timeout.toNanos());
+        started.start(grpcHeaders(clientId), timeout.toNanos());
         started.send(message.toByteString());
         started.halfClose();
         onCancel(() -> started.cancel(io.grpc.Status.CANCELLED));
@@ -369,7 +371,7 @@ public final class RemotingRequest {
         } catch (RemotingResponseCode.RejectedException rejected) {
             respond(rejected.code, rejected.reason());
         } catch (RuntimeException e) {
-            log.error("a request of a remoting client failed code={} address={}", frame.code(), address(), e);
+            log.error("a request of a remoting client failed code={} address={}", frame.code(), clientAddress(), e);
             fail("see the server's log");
         }
     }
@@ -386,13 +388,13 @@ public final class RemotingRequest {
     public void chargeMemory(long bytes) {
         ByteBudget responses = connection.responseMemory();
         responses.forceReserve(bytes);
-        whenWritten(() -> responses.release(bytes));
+        whenResponseWritten(() -> responses.release(bytes));
     }
 
     /** Runs the action when the response is written or the connection closes, or immediately if that has happened. */
-    public void whenWritten(Runnable action) {
+    public void whenResponseWritten(Runnable action) {
         synchronized (writeCallbacks) {
-            if (!isWritten) {
+            if (!isResponseWritten) {
                 writeCallbacks.add(action);
                 return;
             }

@@ -14,7 +14,7 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
      * The length at which each text in an audit event is truncated. Without it, a client could write names of up to 64
      * KiB, the size of a request header, into the audit log.
      */
-    private static final int CHARS_MAX = 300;
+    private static final int FIELD_CHARS_MAX = 300;
 
     /**
      * Records that the request's user read messages from a topic.
@@ -51,13 +51,13 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
     private void record(
             Kind kind, String user, RemotingRequest request, String action, String resource, String details) {
         if (!user.isEmpty()) {
-            String address = request.address();
+            String address = request.clientAddress();
             audit.record(
                     new Event(kind, truncate(user), address, truncate(action), truncate(resource), truncate(details)));
         }
     }
 
     private static String truncate(String text) {
-        return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX) + "...";
+        return text.length() <= FIELD_CHARS_MAX ? text : text.substring(0, FIELD_CHARS_MAX) + "...";
     }
 }

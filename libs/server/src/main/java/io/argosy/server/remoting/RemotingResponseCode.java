@@ -14,14 +14,14 @@ public final class RemotingResponseCode {
 
     /**
      * The server is overloaded or temporarily unavailable. Java producers before RocketMQ 5.3.0 do not retry a send
-     * after this code, so {@link #forProducer} usually replaces it.
+     * after this code, so {@link #toSendResponseCode} usually replaces it.
      */
     public static final int BUSY = 2;
 
-    public static final int UNKNOWN_CODE = 3;
+    public static final int UNKNOWN_REQUEST_CODE = 3;
 
     /** The request is invalid. Clients do not retry it. */
-    public static final int ILLEGAL = 13;
+    public static final int INVALID_REQUEST = 13;
 
     /** Producers of all RocketMQ versions retry the send on another broker after this code. */
     public static final int UNAVAILABLE = 14;
@@ -29,10 +29,10 @@ public final class RemotingResponseCode {
     public static final int NO_PERMISSION = 16;
     public static final int NO_TOPIC = 17;
 
-    /** After this code, as after {@link #FILTERED}, the consumer pulls again from the offset in the response. */
+    /** After this code, as after {@link #NO_MATCHING_MESSAGE}, the consumer pulls again from the offset in the response. */
     public static final int NO_MESSAGE = 19;
 
-    public static final int FILTERED = 20;
+    public static final int NO_MATCHING_MESSAGE = 20;
     public static final int OFFSET_MOVED = 21;
 
     public static final int NOT_FOUND = 22;
@@ -41,19 +41,19 @@ public final class RemotingResponseCode {
     public static final int NO_SUBSCRIPTION = 24;
     public static final int SUBSCRIPTION_OUTDATED = 25;
 
-    public static final int NOT_ONLINE = 206;
+    public static final int CONSUMER_NOT_ONLINE = 206;
 
     private RemotingResponseCode() {}
 
-    public static RejectedException illegal(String reason) {
-        return new RejectedException(ILLEGAL, reason);
+    public static RejectedException invalidRequestError(String reason) {
+        return new RejectedException(INVALID_REQUEST, reason);
     }
 
     /**
      * Adjusts the response code of a send: BUSY becomes UNAVAILABLE, so that all producer versions retry on another
      * broker. BUSY is kept if the user's quota is exhausted, because another broker would not help.
      */
-    static int forProducer(int code, String reason) {
+    static int toSendResponseCode(int code, String reason) {
         return code == BUSY && !reason.contains(Quota.EXCEEDED_TEXT) ? UNAVAILABLE : code;
     }
 
@@ -81,7 +81,7 @@ public final class RemotingResponseCode {
                     MASTER_PERSISTENCE_TIMEOUT,
                     SLAVE_PERSISTENCE_TIMEOUT,
                     FAILED_TO_CONSUME_MESSAGE -> ERROR;
-            default -> ILLEGAL;
+            default -> INVALID_REQUEST;
         };
     }
 

@@ -35,10 +35,10 @@ import java.util.stream.Stream;
 public final class RemotingRouteHandler {
 
     /** The cluster name that clients see. */
-    public static final String CLUSTER = "argosy";
+    public static final String CLUSTER_NAME = "argosy";
 
     /** The topic to which clients send their replies in RocketMQ's request-reply pattern. Replies are not stored. */
-    public static final String REPLY_TOPIC = CLUSTER + "_REPLY_TOPIC";
+    public static final String REPLY_TOPIC = CLUSTER_NAME + "_REPLY_TOPIC";
 
     /**
      * RocketMQ's placeholder topic for topic creation. A client's {@code createTopic} looks up this topic's route, and
@@ -62,21 +62,21 @@ public final class RemotingRouteHandler {
 
     private final RouteSource source;
     private final RouteEncoder encoder;
-    private final RemotingAccessControl keys;
+    private final RemotingAccessControl accessControl;
 
-    public RemotingRouteHandler(RouteSource source, RemotingAccessControl keys) {
-        this.keys = keys;
+    public RemotingRouteHandler(RouteSource source, RemotingAccessControl accessControl) {
+        this.accessControl = accessControl;
         this.source = source;
         this.encoder = new RouteEncoder(source);
     }
 
-    void route(RemotingRequest request) {
-        if (request.text("topic").equals(CREATE_TOPIC_KEY)) {
+    void handleRouteRequest(RemotingRequest request) {
+        if (request.stringField("topic").equals(CREATE_TOPIC_KEY)) {
             sendRoute(request, CREATE_TOPIC_KEY); // No permission check: this route shows only broker addresses.
             return;
         }
-        String topic = request.fullName(request.text("topic"));
-        ifPermitted(request, topic, () -> sendRoute(request, topic));
+        String topic = request.namespacedName(request.stringField("topic"));
+        runIfPermitted(request, topic, () -> sendRoute(request, topic));
     }
 
     /**
@@ -93,18 +93,20 @@ public final class RemotingRouteHandler {
         for (BrokerGroup group : groups) {
             Replica first = masterReplica(group);
             List<String> addresses = new ArrayList<>();
-            addresses.add(address(0, first, quoted));
+            addresses.add(formatAddressJson(0, first, quoted));
             group.replicas().stream()
                     .filter(replica -> replica.id() != first.id() && isAvailable(group, replica))
-                    .forEach(replica -> addresses.add(address(replica.id(), replica, quoted)));
-            brokers.add(RemotingJson.quoted(group.name()) + ':' + broker(group.name(), addresses));
+                    .forEach(replica -> addresses.add(formatAddressJson(replica.id(), replica, quoted)));
+            brokers.add(RemotingJson.quoted(group.name()) + ':' + formatBrokerJson(group.name(), addresses));
             brokerAliases(group)
-                    .forEach((name, replica) -> brokers.add(
-                            RemotingJson.quoted(name) + ':' + broker(name, List.of(address(0, replica, quoted)))));
+                    .forEach((name, replica) -> brokers.add(RemotingJson.quoted(name)
+                            + ':'
+                            + formatBrokerJson(name, List.of(formatAddressJson(0, replica, quoted)))));
         }
         request.respondOk("{\"brokerAddrTable\":{" + String.join(",", brokers) + "},\"clusterAddrTable\":{"
-                + RemotingJson.quoted(CLUSTER) + ":"
-                + RemotingJson.array(groups.stream().map(BrokerGroup::name).toList()) + "}}");
+                + RemotingJson.quoted(CLUSTER_NAME) + ":"
+                + RemotingJson.formatStringArray(
+                        groups.stream().map(BrokerGroup::name).toList()) + "}}");
     }
 
     static void listSystemTopics(RemotingRequest request) {
@@ -117,11 +119,12 @@ public final class RemotingRouteHandler {
      * ignored. Clients do not need that entry, because Argosy's routes always list all queues.
      */
     static void changeKeyValueConfig(RemotingRequest request) {
-        if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
+        if (request.stringField("namespace").equals("ORDER_TOPIC_CONFIG")) {
             request.respondOk();
         } else {
             request.respond(
-                    RemotingResponseCode.UNKNOWN_CODE, "Argosy name servers do not store key-value configuration");
+                    RemotingResponseCode.UNKNOWN_REQUEST_CODE,
+                    "Argosy name servers do not store key-value configuration");
         }
     }
 
@@ -130,7 +133,7 @@ public final class RemotingRouteHandler {
      * Rejects the request instead if the topic does not exist or the client may not see its route.
      */
     public void readQueueCounts(RemotingRequest request, String name, Consumer<Map<String, Integer>> action) {
-        String topic = request.fullName(name);
+        String topic = request.namespacedName(name);
         Runnable count = () -> {
             List<TopicQueues> places = placements(topic);
             if (places.isEmpty()) {
@@ -139,27 +142,27 @@ public final class RemotingRouteHandler {
                         RouteEncoder.topicNotFound(topic).getMessage());
             } else {
                 action.accept(places.stream()
-                        .filter(place -> (permission(place.permission()) & PERM_READ) != 0)
+                        .filter(place -> (toPermissionBits(place.permission()) & PERM_READ) != 0)
                         .collect(Collectors.toMap(place -> place.group().name(), TopicQueues::queueCount)));
             }
         };
-        ifPermitted(request, topic, () -> encoder.whenRouteFresh(RemotingRequest.resource(topic), count));
+        runIfPermitted(request, topic, () -> encoder.whenRouteFresh(RemotingRequest.resource(topic), count));
     }
 
-    private void ifPermitted(RemotingRequest request, String topic, Runnable action) {
-        if (!keys.authorizesRoutes()
+    private void runIfPermitted(RemotingRequest request, String topic, Runnable action) {
+        if (!accessControl.authorizesRoutes()
                 || !ReplyTopicRouting.groupsOf(topic, source).isEmpty()) {
             action.run();
             return;
         }
         if (request.frame.fields().values().stream().mapToInt(String::length).sum() > FIELD_CHARS_MAX) {
             // A name server forwards the request's signed fields to a broker in gRPC headers, whose size is limited.
-            throw RemotingResponseCode.illegal("the request is too long");
+            throw RemotingResponseCode.invalidRequestError("the request is too long");
         }
         // Check the client's permission by making a gRPC route query on its behalf. The route in the response is not
         // used, because remoting clients need another format.
         var query = QueryRouteRequest.newBuilder().setTopic(RemotingRequest.resource(topic));
-        request.call(getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
+        request.callGrpcMethod(getQueryRouteMethod(), request.clientId(""), query.build(), TIMEOUT, response -> {
             switch (response.getStatus().getCode()) {
                 case OK, TOPIC_NOT_FOUND, ILLEGAL_TOPIC -> action.run();
                 default -> request.respondWith(response.getStatus());
@@ -172,7 +175,7 @@ public final class RemotingRouteHandler {
         encoder.whenRouteFresh(RemotingRequest.resource(topic), () -> {
             List<TopicQueues> places = placements(topic);
             if (!places.isEmpty()) {
-                request.respondOk(json(places, quoted));
+                request.respondOk(formatRouteJson(places, quoted));
                 return;
             }
             String hint = "; no running broker group has topic.autoCreate on, so use 'argosy topic create'";
@@ -188,45 +191,46 @@ public final class RemotingRouteHandler {
     private List<TopicQueues> placements(String topic) {
         List<BrokerGroup> ofReplies = ReplyTopicRouting.groupsOf(topic, source);
         if (!ofReplies.isEmpty()) {
-            return singleQueue(ofReplies.stream(), Permission.WRITE);
+            return singleQueuePlacements(ofReplies.stream(), Permission.WRITE);
         }
         if (topic.startsWith(ResourceNames.RETRY_PREFIX)) {
-            return singleQueue(source.availableGroups().stream(), Permission.READ_WRITE);
+            return singleQueuePlacements(source.availableGroups().stream(), Permission.READ_WRITE);
         }
         if (topic.equals(CREATE_TOPIC_KEY)) {
             // A producer that finds no route for its topic falls back to the route of RocketMQ's placeholder topic
             // TBW102. List no usable queues in that route, so that the producer does not send to them.
             Stream<BrokerGroup> groups = source.availableGroups().stream();
-            return singleQueue(groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
+            return singleQueuePlacements(
+                    groups.filter(group -> group.autoCreateQueues().isPresent()), Permission.NONE);
         }
-        return ResourceNames.topicProblem(topic).isPresent()
+        return ResourceNames.topicNameError(topic).isPresent()
                 ? List.of()
                 : encoder.placements(topic, GrpcClientType.JAVA);
     }
 
-    private static List<TopicQueues> singleQueue(Stream<BrokerGroup> groups, Permission permission) {
+    private static List<TopicQueues> singleQueuePlacements(Stream<BrokerGroup> groups, Permission permission) {
         return groups.map(group -> new TopicQueues(group, 1, List.of(), permission))
                 .toList();
     }
 
-    private static String json(List<TopicQueues> places, boolean quoted) {
+    private static String formatRouteJson(List<TopicQueues> places, boolean quoted) {
         List<String> brokers = new ArrayList<>();
         List<String> queues = new ArrayList<>();
         for (TopicQueues place : places) {
             BrokerGroup group = place.group();
             Replica first = masterReplica(group);
             List<String> addresses = new ArrayList<>();
-            addresses.add(address(0, first, quoted));
+            addresses.add(formatAddressJson(0, first, quoted));
             group.replicas()
                     .forEach(replica -> addresses.add(
-                            address(replica.id(), isAvailable(group, replica) ? replica : first, quoted)));
-            brokers.add(broker(group.name(), addresses));
-            int permission = permission(place.permission());
-            queues.add(queue(group.name(), place.queueCount(), permission));
+                            formatAddressJson(replica.id(), isAvailable(group, replica) ? replica : first, quoted)));
+            brokers.add(formatBrokerJson(group.name(), addresses));
+            int permission = toPermissionBits(place.permission());
+            queues.add(formatQueueJson(group.name(), place.queueCount(), permission));
             if ((permission & PERM_WRITE) != 0) {
                 brokerAliases(group).forEach((name, replica) -> {
-                    brokers.add(broker(name, List.of(address(0, replica, quoted))));
-                    queues.add(queue(name, place.queueCount(), PERM_WRITE));
+                    brokers.add(formatBrokerJson(name, List.of(formatAddressJson(0, replica, quoted))));
+                    queues.add(formatQueueJson(name, place.queueCount(), PERM_WRITE));
                 });
             }
         }
@@ -273,7 +277,7 @@ public final class RemotingRouteHandler {
                 .orElseGet(() -> group.replicas().get(0));
     }
 
-    private static int permission(Permission permission) {
+    private static int toPermissionBits(Permission permission) {
         return switch (permission) {
             case READ -> PERM_READ;
             case WRITE -> PERM_WRITE;
@@ -282,17 +286,17 @@ public final class RemotingRouteHandler {
         };
     }
 
-    private static String address(int id, Replica replica, boolean quoted) {
+    private static String formatAddressJson(int id, Replica replica, boolean quoted) {
         String key = quoted ? "\"" + id + '"' : Integer.toString(id);
-        return key + ':' + RemotingJson.quoted(HostPortFormat.text(replica.clientHost(), replica.clientPort()));
+        return key + ':' + RemotingJson.quoted(HostPortFormat.format(replica.clientHost(), replica.clientPort()));
     }
 
-    private static String broker(String name, List<String> addresses) {
+    private static String formatBrokerJson(String name, List<String> addresses) {
         return "{\"brokerAddrs\":{" + String.join(",", addresses) + "},\"brokerName\":" + RemotingJson.quoted(name)
-                + ",\"cluster\":" + RemotingJson.quoted(CLUSTER) + '}';
+                + ",\"cluster\":" + RemotingJson.quoted(CLUSTER_NAME) + '}';
     }
 
-    private static String queue(String broker, int queues, int permission) {
+    private static String formatQueueJson(String broker, int queues, int permission) {
         return "{\"brokerName\":" + RemotingJson.quoted(broker) + ",\"perm\":" + permission + ",\"readQueueNums\":"
                 + ((permission & PERM_READ) == 0 ? 0 : queues) + ",\"writeQueueNums\":"
                 + ((permission & PERM_WRITE) == 0 ? 0 : queues) + ",\"topicSysFlag\":0}";

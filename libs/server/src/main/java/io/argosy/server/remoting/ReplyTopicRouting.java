@@ -14,7 +14,7 @@ import java.util.List;
  */
 public final class ReplyTopicRouting {
 
-    public static final String GROUP_PREFIX = RemotingRouteHandler.CLUSTER + '-';
+    public static final String GROUP_PREFIX = RemotingRouteHandler.CLUSTER_NAME + '-';
     private static final String SUFFIX = "_REPLY_TOPIC";
 
     private ReplyTopicRouting() {}
@@ -26,9 +26,9 @@ public final class ReplyTopicRouting {
         }
         // Skip any "namespace%" prefix, which a client with a namespace also adds to the reply topic's name.
         String cluster = topic.substring(topic.lastIndexOf('%') + 1, topic.length() - SUFFIX.length());
-        return cluster.equals(RemotingRouteHandler.CLUSTER)
+        return cluster.equals(RemotingRouteHandler.CLUSTER_NAME)
                 ? routes.availableGroups()
-                : routes.groups().stream()
+                : routes.routedGroupNames().stream()
                         .filter(group -> cluster.equals(GROUP_PREFIX + group.name()))
                         .toList();
     }

@@ -34,13 +34,13 @@ final class RequestAuthenticator {
     /** The connections whose rejection for a wrong signature is being delayed, to slow down secret guessing. */
     private final Set<RemotingConnection> throttledConnections = ConcurrentHashMap.newKeySet();
 
-    private final RemotingAccessControl keys;
+    private final RemotingAccessControl accessControl;
     private final RemotingRequestAuditor audit;
     private final InstantSource clock;
 
-    RequestAuthenticator(RemotingAccessControl keys, InstantSource clock) {
-        this.keys = keys;
-        this.audit = new RemotingRequestAuditor(keys.audit());
+    RequestAuthenticator(RemotingAccessControl accessControl, InstantSource clock) {
+        this.accessControl = accessControl;
+        this.audit = new RemotingRequestAuditor(accessControl.auditLog());
         this.clock = clock;
     }
 
@@ -53,26 +53,28 @@ final class RequestAuthenticator {
      */
     boolean authenticate(RemotingRequest request, boolean operatorCode) {
         ClientConnection connection = request.connection.client();
-        Optional<String> keptOut = keys.remoteRejection(() -> identify(request, true), connection);
+        Optional<String> keptOut = accessControl.remoteClientRejectionReason(() -> identify(request, true), connection);
         if (keptOut.isPresent()) {
             rejectLogin(request, keptOut.get());
             return false;
         }
         AuthenticationResult identity = identify(request, operatorCode);
         if (!identity.isAuthenticated() && !identity.equals(AuthenticationResult.NONE)) {
-            rejectLogin(request, identity.problem());
+            rejectLogin(request, identity.failureReason());
             return false;
         }
         request.user = identity.isAuthenticated() ? identity.user() : connection.user();
         // Record since when the credential is known to be valid, for revocation checks. That is now for an access key,
         // and the time of issue for a certificate.
-        request.userSinceMillis = identity.isAuthenticated() ? clock.millis() : connection.userSinceMillis();
-        if (!keys.isUserAllowed(request.user)) {
+        request.credentialValidSinceMillis =
+                identity.isAuthenticated() ? clock.millis() : connection.certificateIssuedMillis();
+        if (!accessControl.isUserAllowed(request.user)) {
             request.respond(
-                    RemotingResponseCode.NO_PERMISSION, "this client needs a valid access key: " + identity.problem());
+                    RemotingResponseCode.NO_PERMISSION,
+                    "this client needs a valid access key: " + identity.failureReason());
             return false;
         }
-        if (operatorCode && keys.isAdminDisabled(request.user)) {
+        if (operatorCode && accessControl.isAdminDisabled(request.user)) {
             rejectAdminRequest(request);
             return false;
         }
@@ -83,12 +85,12 @@ final class RequestAuthenticator {
     }
 
     private void rejectLogin(RemotingRequest request, String reason) {
-        String accessKey = request.textOr(ACCESS_KEY, "");
+        String accessKey = request.stringFieldOr(ACCESS_KEY, "");
         audit.recordFailedLogin(request, accessKey, reason);
         RemotingConnection connection = request.connection;
         // Delay the rejection to slow down the guessing of secrets. Do not delay it for a large request, which would
         // occupy untracked memory meanwhile. Large requests are slow to send anyway.
-        boolean small = request.frame.body().size() <= ByteBudget.SMALL_BYTES_MAX;
+        boolean small = request.frame.body().size() <= ByteBudget.SMALL_RESERVATION_BYTES_MAX;
         if (!accessKey.isEmpty() && small && throttledConnections.add(connection)) {
             connection.schedule(WRONG_SECRET_DELAY_NANOS, () -> {
                 throttledConnections.remove(connection);
@@ -115,22 +117,23 @@ final class RequestAuthenticator {
     static void forwardSignature(RemotingRequest request, Metadata headers) {
         request.findField(ACCESS_KEY).ifPresent(accessKey -> {
             byte[] signed = signedBytes(request.frame, SIGNATURE).toByteArray();
-            new RemotingSignature(accessKey, signed, request.textOr(SIGNATURE, "")).putInto(headers);
+            new RemotingSignature(accessKey, signed, request.stringFieldOr(SIGNATURE, "")).putInto(headers);
         });
     }
 
     private AuthenticationResult identify(RemotingRequest request, boolean inEveryMode) {
-        String accessKey = request.textOr(ACCESS_KEY, "");
+        String accessKey = request.stringFieldOr(ACCESS_KEY, "");
         if (accessKey.isEmpty()) {
             return AuthenticationResult.NONE;
         }
-        String signature = throttledConnections.contains(request.connection) ? "" : request.textOr(SIGNATURE, "");
+        String signature =
+                throttledConnections.contains(request.connection) ? "" : request.stringFieldOr(SIGNATURE, "");
         AuthenticationResult identity =
-                keys.identify(accessKey, signedBytes(request.frame, SIGNATURE), signature, inEveryMode);
+                accessControl.identify(accessKey, signedBytes(request.frame, SIGNATURE), signature, inEveryMode);
         if (identity.isAuthenticated() || request.findField(UNIQUE_KEY_QUERY).isEmpty()) {
             return identity;
         }
-        AuthenticationResult ofOldClient = keys.identify(
+        AuthenticationResult ofOldClient = accessControl.identify(
                 accessKey, signedBytes(request.frame, SIGNATURE, UNIQUE_KEY_QUERY), signature, inEveryMode);
         // Old clients leave one field out of the signature, so the signature was checked again without that field. If
         // it matches now, use this second result even if it is a rejection. A disabled user then learns the real

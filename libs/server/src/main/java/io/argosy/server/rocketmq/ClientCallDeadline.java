@@ -11,29 +11,29 @@ import java.util.function.LongSupplier;
  * The deadline of a client call.
  *
  * @param deadlineNanos the client's deadline on this process's monotonic clock
- * @param responseNanos the latest time, on the same clock, at which to send a response so that it arrives before the
+ * @param responseDeadlineNanos the latest time, on the same clock, at which to send a response so that it arrives before the
  *     deadline
  * @param unlimited whether the client set no deadline, so gRPC will never end the call
  */
-record ClientCallDeadline(long deadlineNanos, long responseNanos, boolean unlimited, LongSupplier nanoClock) {
+record ClientCallDeadline(long deadlineNanos, long responseDeadlineNanos, boolean unlimited, LongSupplier nanoClock) {
 
     /** The timeout for calls without a deadline. RocketMQ gRPC clients always set one. */
-    private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long DEFAULT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
      * The last fifth of a call's timeout is reserved for sending the response. The margin is generous because sending
      * is slower when many calls end at the same time.
      */
-    private static final int RESPONSE_TIME_DIVISOR = 5;
+    private static final int RESPONSE_MARGIN_DIVISOR = 5;
 
-    private static final long RESPONSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long RESPONSE_MARGIN_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Reads the deadline of the call that is starting from the current gRPC context. */
-    static ClientCallDeadline now(LongSupplier nanoClock) {
+    static ClientCallDeadline fromCurrentContext(LongSupplier nanoClock) {
         Deadline deadline = Context.current().getDeadline();
-        long leftNanos = deadline == null ? DEFAULT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+        long leftNanos = deadline == null ? DEFAULT_TIMEOUT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
         long deadlineNanos = nanoClock.getAsLong() + leftNanos;
-        long responseNanos = deadlineNanos - Math.max(RESPONSE_NANOS_MIN, leftNanos / RESPONSE_TIME_DIVISOR);
+        long responseNanos = deadlineNanos - Math.max(RESPONSE_MARGIN_NANOS_MIN, leftNanos / RESPONSE_MARGIN_DIVISOR);
         return new ClientCallDeadline(deadlineNanos, responseNanos, deadline == null, nanoClock);
     }
 
@@ -42,16 +42,16 @@ record ClientCallDeadline(long deadlineNanos, long responseNanos, boolean unlimi
      * the action immediately if that moment has passed.
      */
     void runBeforeDeadline(Runnable action) {
-        delayedExecutor(responseNanos - nanoClock.getAsLong()).execute(action);
+        delayedExecutor(responseDeadlineNanos - nanoClock.getAsLong()).execute(action);
     }
 
     /**
      * Runs the action after 30 s if the call has no deadline. Such a call would otherwise stay open forever if the
      * client never reads its response. Does nothing for a call with a deadline, which gRPC ends itself.
      */
-    void whenReadTooSlowly(Runnable action) {
+    void onResponseReadTimeout(Runnable action) {
         if (unlimited) {
-            delayedExecutor(DEFAULT_NANOS).execute(action);
+            delayedExecutor(DEFAULT_TIMEOUT_NANOS).execute(action);
         }
     }
 

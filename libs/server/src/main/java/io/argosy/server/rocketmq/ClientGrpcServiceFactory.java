@@ -109,7 +109,8 @@ public final class ClientGrpcServiceFactory {
             Metadata metadata) {
         ClientHeaders headers = ClientHeaders.of(metadata);
         HeaderAuthResult admission = headerAuthenticator.apply(method, headers);
-        var incoming = new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
+        var incoming = new IncomingCall(
+                call, method, headers, admission, ClientCallDeadline.fromCurrentContext(nanoClock), clock);
         incoming.onOpened();
         // The call must have exactly one request message. Ask gRPC for two, so that an extra message is detected and
         // rejected.
@@ -118,7 +119,7 @@ public final class ClientGrpcServiceFactory {
     }
 
     private void dispatch(IncomingCall call, Consumer<IncomingCall> calls, ByteString request) {
-        if (!call.accept(request)) {
+        if (!call.tryAcceptRequest(request)) {
             return;
         }
         Optional<Status> idProblem = call.headers().clientIdProblem();
@@ -151,7 +152,7 @@ public final class ClientGrpcServiceFactory {
         private final IncomingCall call;
         private final Consumer<IncomingCall> calls;
         private ByteString request = ByteString.EMPTY;
-        private int messages;
+        private int messageCount;
 
         RequestListener(IncomingCall call, Consumer<IncomingCall> calls) {
             this.call = call;
@@ -160,8 +161,8 @@ public final class ClientGrpcServiceFactory {
 
         @Override
         public void onMessage(ByteString message) {
-            messages++;
-            request = call.reserveDecompressed(message.size()) ? message : ByteString.EMPTY;
+            messageCount++;
+            request = call.reserveDecompressedBytes(message.size()) ? message : ByteString.EMPTY;
         }
 
         @Override
@@ -170,10 +171,10 @@ public final class ClientGrpcServiceFactory {
             // Drop the reference to the request bytes, because gRPC keeps this listener until the client has read the
             // response.
             request = ByteString.EMPTY;
-            if (messages == 1) {
+            if (messageCount == 1) {
                 dispatch(call, calls, complete);
             } else {
-                call.reject(Code.BAD_REQUEST, messages + " request messages instead of one");
+                call.reject(Code.BAD_REQUEST, messageCount + " request messages instead of one");
             }
         }
 

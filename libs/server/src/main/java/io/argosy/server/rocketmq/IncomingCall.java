@@ -40,13 +40,13 @@ public final class IncomingCall implements RequestSizeListener {
      * The estimated memory of an open HTTP/2 stream. It counts against the caller's memory limit while the call's
      * request is still arriving.
      */
-    private static final int STREAM_BYTES = UnreadResponseCounter.STREAM_BYTES;
+    private static final int MEMORY_PER_STREAM_BYTES = UnreadResponseCounter.MEMORY_PER_STREAM_BYTES;
 
     /**
      * The time limit for receiving a large request on a server that cannot verify the caller's access key, such as a
      * name server.
      */
-    private static final Duration UNVERIFIED_LARGE_REQUEST_MAX = Duration.ofSeconds(30);
+    private static final Duration UNVERIFIED_LARGE_REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     /** The total size up to which a call's responses do not count against the server's response memory limit. */
     private static final int UNCOUNTED_BYTES_MAX = 4 << 10;
@@ -56,9 +56,9 @@ public final class IncomingCall implements RequestSizeListener {
     private final ClientHeaders headers;
     private final ClientConnection connection;
     private final HeaderAuthResult authResult;
-    private final ByteBudget responses;
-    private final ClientCallDeadline time;
-    private final int stream;
+    private final ByteBudget responseBudget;
+    private final ClientCallDeadline deadline;
+    private final int streamId;
     private final InstantSource clock;
     private ByteString request = ByteString.EMPTY;
     private String namespace = "";
@@ -71,7 +71,7 @@ public final class IncomingCall implements RequestSizeListener {
     // Guarded by this: gRPC calls are not thread-safe, and completion can race with cancellation.
     private List<Runnable> cancelCallbacks = List.of();
     private List<Runnable> readyCallbacks = List.of();
-    private List<Runnable> readCallbacks = List.of();
+    private List<Runnable> responseReadCallbacks = List.of();
     /** The memory limit for this call's request. It is replaced only while the call has no memory reserved. */
     private volatile ByteBudget requestBudget;
 
@@ -90,19 +90,21 @@ public final class IncomingCall implements RequestSizeListener {
             ClientRpcMethod method,
             ClientHeaders headers,
             HeaderAuthResult authResult,
-            ClientCallDeadline time,
+            ClientCallDeadline deadline,
             InstantSource clock) {
         this.call = call;
         this.method = method;
         this.headers = headers;
         this.connection = ClientConnection.of(call);
         this.authResult = authResult;
-        this.requestBudget = connection.shareOf(
+        this.requestBudget = connection.perCallerBudgetOf(
                 connection.limits().requestBudget(), authResult.identity().user());
-        this.responses =
-                connection.limits().responses().forUser(authResult.identity().user());
-        this.time = time;
-        this.stream = connection.watchRequestSize(this);
+        this.responseBudget = connection
+                .limits()
+                .responseBudget()
+                .forUser(authResult.identity().user());
+        this.deadline = deadline;
+        this.streamId = connection.watchRequestSize(this);
         this.clock = clock;
     }
 
@@ -111,7 +113,7 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /** Returns whether the client uses TLS, either to this server or to the server that forwarded the call. */
-    public boolean encrypted() {
+    public boolean isEncrypted() {
         return connection.encrypted() && !headers.plaintext();
     }
 
@@ -126,7 +128,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Returns the user's share of the server-wide memory limit for responses. */
     public ByteBudget responseMemory() {
-        return responses;
+        return responseBudget;
     }
 
     public ClientConnection connection() {
@@ -135,7 +137,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Returns the client's deadline on this process's monotonic clock. */
     public long deadlineNanos() {
-        return time.deadlineNanos();
+        return deadline.deadlineNanos();
     }
 
     /**
@@ -182,7 +184,7 @@ public final class IncomingCall implements RequestSizeListener {
         if (connection.unreadResponses().isOverLimit()) {
             fail(io.grpc.Status.RESOURCE_EXHAUSTED.withDescription("too many responses on this connection are unread"));
         } else {
-            reservePartialRequest(STREAM_BYTES);
+            reservePartialRequest(MEMORY_PER_STREAM_BYTES);
         }
     }
 
@@ -192,9 +194,9 @@ public final class IncomingCall implements RequestSizeListener {
      * possible, because some error responses must quote parts of the request.
      */
     private void reservePartialRequest(long bytes) {
-        if (cancelAbortTimer.isEmpty() && (authResult.unauthenticated() || !count(bytes))) {
-            cancelAbortTimer =
-                    Optional.of(connection.startAbortTimer(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
+        if (cancelAbortTimer.isEmpty() && (authResult.unauthenticated() || !tryResizeReservation(bytes))) {
+            cancelAbortTimer = Optional.of(
+                    connection.startAbortTimer(streamId, ClientListenerFactory.UNAUTHENTICATED_REQUEST_TIMEOUT));
         }
     }
 
@@ -204,19 +206,19 @@ public final class IncomingCall implements RequestSizeListener {
      */
     @Override
     public void onSizeAnnounced(int sizeBytes, Runnable letIn) {
-        if (sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX) {
-            reservePartialRequest((long) STREAM_BYTES + sizeBytes);
+        if (sizeBytes <= ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX) {
+            reservePartialRequest((long) MEMORY_PER_STREAM_BYTES + sizeBytes);
         } else if (authResult.rejection().isPresent()) {
             respond(authResult.rejection().get());
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
-        } else if (count(0)) {
+        } else if (tryResizeReservation(0)) {
             // The timeout for receiving the request limits the number of incomplete calls. Cancel the timeout, because
             // this call now waits for memory in a queue whose length is limited already.
             cancelAbortTimer.ifPresent(Runnable::run);
             if (authResult.unauthenticated()) {
                 requestBudget = connection.limits().unauthenticatedBudget();
-                cancelAbortTimer = Optional.of(connection.startAbortTimer(stream, UNVERIFIED_LARGE_REQUEST_MAX));
+                cancelAbortTimer = Optional.of(connection.startAbortTimer(streamId, UNVERIFIED_LARGE_REQUEST_TIMEOUT));
             }
             awaitMemory(sizeBytes, letIn);
         }
@@ -234,7 +236,7 @@ public final class IncomingCall implements RequestSizeListener {
             rejectNoMemory();
         } else if (!isAdmitted()) {
             onCancel(waiting.get()::cancel);
-            time.runBeforeDeadline(() -> {
+            deadline.runBeforeDeadline(() -> {
                 if (waiting.get().cancel()) {
                     rejectNoMemory();
                 }
@@ -266,10 +268,10 @@ public final class IncomingCall implements RequestSizeListener {
      *
      * @return false if the call has ended and the request must be discarded
      */
-    boolean reserveDecompressed(int sizeBytes) {
+    boolean reserveDecompressedBytes(int sizeBytes) {
         if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
-        } else if (sizeBytes > ClientListenerFactory.UNSOLICITED_BYTES_MAX && !growReservation(sizeBytes)) {
+        } else if (sizeBytes > ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX && !growReservation(sizeBytes)) {
             rejectNoMemory();
         }
         return !hasEnded();
@@ -293,7 +295,7 @@ public final class IncomingCall implements RequestSizeListener {
      *
      * @return false if the call was rejected or has already ended
      */
-    boolean accept(ByteString bytes) {
+    boolean tryAcceptRequest(ByteString bytes) {
         cancelAbortTimer.ifPresent(Runnable::run);
         if (hasEnded()) {
             return false;
@@ -303,7 +305,7 @@ public final class IncomingCall implements RequestSizeListener {
             rejectTooLarge(bytes.size());
             return false;
         }
-        if (!count((long) bytes.size() + OVERHEAD_BYTES)) {
+        if (!tryResizeReservation((long) bytes.size() + OVERHEAD_BYTES)) {
             rejectNoMemory();
             return false;
         }
@@ -318,7 +320,7 @@ public final class IncomingCall implements RequestSizeListener {
      * Changes the memory reserved for this call's request to the given size. Returns false if the additional memory is
      * not available or the call has ended.
      */
-    private boolean count(long bytes) {
+    private boolean tryResizeReservation(long bytes) {
         long more;
         synchronized (this) {
             more = bytes - requestBytes;
@@ -358,7 +360,7 @@ public final class IncomingCall implements RequestSizeListener {
         call.sendMessage(response);
         responseBytes += response.size();
         if (responseBytes > UNCOUNTED_BYTES_MAX) {
-            responses.forceReserve(responseBytes - countedResponseBytes);
+            responseBudget.forceReserve(responseBytes - countedResponseBytes);
             countedResponseBytes = responseBytes;
         }
     }
@@ -434,10 +436,10 @@ public final class IncomingCall implements RequestSizeListener {
      * Runs the action once the client has read all responses or disconnected, or immediately if that has already
      * happened.
      */
-    public void onRead(Runnable action) {
+    public void onResponseRead(Runnable action) {
         synchronized (this) {
             if (!finished) {
-                readCallbacks = appendCallback(readCallbacks, action);
+                responseReadCallbacks = appendCallback(responseReadCallbacks, action);
                 return;
             }
         }
@@ -464,10 +466,10 @@ public final class IncomingCall implements RequestSizeListener {
                 call.sendHeaders(new Metadata());
             }
             if (countedResponseBytes > 0 && !call.isReady()) {
-                time.whenReadTooSlowly(this::resetStream);
+                deadline.onResponseReadTimeout(this::resetStream);
             }
             hasUnreadResponses =
-                    stream != 0; // Stream ID 0 means a remoting connection, which tracks its unread responses itself.
+                    streamId != 0; // Stream ID 0 means a remoting connection, which tracks its unread responses itself.
             if (hasUnreadResponses) {
                 connection.unreadResponses().add();
             }
@@ -499,7 +501,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Resets the call's HTTP/2 stream, which discards any responses that the client has not read. */
     void resetStream() {
-        connection.reset(stream);
+        connection.resetStream(streamId);
     }
 
     /** Releases the response memory after the client has read all responses or disconnected. */
@@ -512,13 +514,13 @@ public final class IncomingCall implements RequestSizeListener {
                 hasUnreadResponses = false;
                 connection.unreadResponses().remove();
             }
-            actions = readCallbacks;
-            readCallbacks = List.of();
+            actions = responseReadCallbacks;
+            responseReadCallbacks = List.of();
             bytes = countedResponseBytes;
             countedResponseBytes = 0;
         }
         if (bytes > 0) {
-            responses.release(bytes);
+            responseBudget.release(bytes);
         }
         actions.forEach(Runnable::run);
     }

@@ -72,12 +72,13 @@ public final class RouteAndHeartbeatHandler {
 
     private void queryRoute(IncomingCall call) throws InvalidProtocolBufferException {
         QueryRouteRequest request = QueryRouteRequest.parseFrom(call.request());
-        Optional<String> problem = ResourceNames.topicProblem(request.getTopic().getName());
+        Optional<String> problem =
+                ResourceNames.topicNameError(request.getTopic().getName());
         if (problem.isPresent()) {
             call.reject(Code.ILLEGAL_TOPIC, problem.get());
             return;
         }
-        Optional<Status> rejection = telemetry.routeProblem(
+        Optional<Status> rejection = telemetry.routeAuthorizationError(
                 call.headers(), call.connection(), request.getTopic().getName());
         if (rejection.isPresent()) {
             if (call.headers().isPython()
@@ -88,12 +89,12 @@ public final class RouteAndHeartbeatHandler {
             }
             return;
         }
-        if (rejectIfFull(call)) {
+        if (rejectIfResponseMemoryFull(call)) {
             return;
         }
         routes.whenRouteFresh(
                 request.getTopic(),
-                () -> respond(call, routes.queryRoute(request.getTopic(), call.namespace(), caller(call))));
+                () -> respond(call, routes.queryRoute(request.getTopic(), call.namespace(), clientTypeOf(call))));
     }
 
     /**
@@ -117,9 +118,9 @@ public final class RouteAndHeartbeatHandler {
     private void queryAssignment(IncomingCall call) throws InvalidProtocolBufferException {
         QueryAssignmentRequest request = QueryAssignmentRequest.parseFrom(call.request());
         Optional<String> topicProblem =
-                ResourceNames.topicProblem(request.getTopic().getName());
+                ResourceNames.topicNameError(request.getTopic().getName());
         Optional<String> groupProblem =
-                ResourceNames.groupProblem(request.getGroup().getName());
+                ResourceNames.groupNameError(request.getGroup().getName());
         if (topicProblem.isPresent()) {
             call.reject(Code.ILLEGAL_TOPIC, topicProblem.get());
         } else if (groupProblem.isPresent()) {
@@ -130,10 +131,11 @@ public final class RouteAndHeartbeatHandler {
                                 request.getGroup().getName(),
                                 List.of(request.getTopic().getName()),
                                 List.of()))
-                && !rejectIfFull(call)) {
+                && !rejectIfResponseMemoryFull(call)) {
             routes.whenRouteFresh(
                     request.getTopic(),
-                    () -> respond(call, routes.queryAssignment(request.getTopic(), call.namespace(), caller(call))));
+                    () -> respond(
+                            call, routes.queryAssignment(request.getTopic(), call.namespace(), clientTypeOf(call))));
         }
     }
 
@@ -141,7 +143,7 @@ public final class RouteAndHeartbeatHandler {
      * Rejects the call and returns true if the caller's memory limit for responses is reached. Route lookups need this
      * check because the response for a topic with thousands of queues is large.
      */
-    private static boolean rejectIfFull(IncomingCall call) {
+    private static boolean rejectIfResponseMemoryFull(IncomingCall call) {
         if (!call.responseMemory().isFull()) {
             return false;
         }
@@ -159,7 +161,7 @@ public final class RouteAndHeartbeatHandler {
             call.reject(Code.UNRECOGNIZED_CLIENT_TYPE, "this server has no clients of type " + type);
             return;
         }
-        Optional<String> groupProblem = consumer ? ResourceNames.groupProblem(group) : Optional.empty();
+        Optional<String> groupProblem = consumer ? ResourceNames.groupNameError(group) : Optional.empty();
         if (groupProblem.isPresent()) {
             call.reject(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get());
             return;
@@ -179,7 +181,7 @@ public final class RouteAndHeartbeatHandler {
         NotifyClientTerminationRequest request = NotifyClientTerminationRequest.parseFrom(call.request());
         String group = request.getGroup().getName();
         if (rejectIfDenied(
-                call, AccessClaim.ofGroup(ResourceNames.groupProblem(group).isEmpty() ? group : ""))) {
+                call, AccessClaim.ofGroup(ResourceNames.groupNameError(group).isEmpty() ? group : ""))) {
             return;
         }
         telemetry.onTermination(call.headers());
@@ -192,15 +194,15 @@ public final class RouteAndHeartbeatHandler {
 
     /** Rejects the call and returns true if the client lacks a permission for {@code claim}. */
     private boolean rejectIfDenied(IncomingCall call, AccessClaim claim) {
-        Optional<Status> problem = telemetry.problem(call.headers(), call.connection(), claim);
+        Optional<Status> problem = telemetry.authorizationError(call.headers(), call.connection(), claim);
         problem.ifPresent(call::respond);
         return problem.isPresent();
     }
 
-    private static GrpcClientType caller(IncomingCall call) {
+    private static GrpcClientType clientTypeOf(IncomingCall call) {
         return call.headers().isArgosy()
                 ? GrpcClientType.ARGOSY
-                : GrpcClientType.of(call.headers().language(), call.headers().node(), call.encrypted());
+                : GrpcClientType.of(call.headers().language(), call.headers().isNodeJs(), call.isEncrypted());
     }
 
     private static void respond(IncomingCall call, Message response) {

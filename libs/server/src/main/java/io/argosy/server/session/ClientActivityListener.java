@@ -36,5 +36,5 @@ public interface ClientActivityListener {
     void onTermination(String client);
 
     /** A consumer's subscription to a topic, with a tag expression or an SQL92 condition. */
-    record TopicSubscription(String topic, boolean sql, String expression) {}
+    record TopicSubscription(String topic, boolean isSqlFilter, String expression) {}
 }

@@ -30,10 +30,10 @@ public record ClientLibraryInfo(String language, String version, String address,
         String version = headers.isArgosy() ? headers.userAgent().split(" ", 2)[0] : headers.clientVersion();
         String address = !headers.forwarded()
                         && connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
-                ? HostPortFormat.text(from.getAddress().getHostAddress(), from.getPort())
+                ? HostPortFormat.format(from.getAddress().getHostAddress(), from.getPort())
                 : "";
         return new ClientLibraryInfo(
-                headers.node() ? "NODEJS" : truncate(headers.language()),
+                headers.isNodeJs() ? "NODEJS" : truncate(headers.language()),
                 truncate(version),
                 address,
                 truncate(namespace));

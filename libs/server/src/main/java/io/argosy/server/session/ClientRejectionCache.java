@@ -63,13 +63,13 @@ public final class ClientRejectionCache {
      * @param client the {@link ClientKey} of the rejected client
      * @param known runs once the other servers have been notified, after which the client may retry
      */
-    void add(String client, Status status, Runnable known) {
-        record(client, status);
+    void recordAndBroadcast(String client, Status status, Runnable known) {
+        recordLocally(client, status);
         peerNotifier.broadcast(client, status, known);
     }
 
     /** Records why this or another server rejected a client, without notifying other servers. */
-    public void record(String client, Status status) {
+    public void recordLocally(String client, Status status) {
         synchronized (reasons) {
             if (!expiryScheduled) {
                 expiryScheduled = true;

@@ -21,17 +21,19 @@ public interface ClientSessionAuthorizer {
         }
 
         @Override
-        public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
+        public Optional<Status> authorizationError(
+                ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
             return Optional.empty();
         }
 
         @Override
-        public Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic) {
+        public Optional<Status> routeAuthorizationError(
+                ClientHeaders headers, ClientConnection connection, String topic) {
             return Optional.empty();
         }
 
         @Override
-        public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
+        public Optional<Status> connectionAuthorizationError(ClientHeaders headers, ClientConnection connection) {
             return Optional.empty();
         }
 
@@ -87,16 +89,16 @@ public interface ClientSessionAuthorizer {
     }
 
     /** Returns the error to send if the client lacks a permission for the group or topics that it declares. */
-    Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim);
+    Optional<Status> authorizationError(ClientHeaders headers, ClientConnection connection, AccessClaim claim);
 
     /**
      * Returns the error to send if the client may not look up the topic's route. This is a separate check because a
      * lookup does not say whether the client will publish or consume.
      */
-    Optional<Status> routeProblem(ClientHeaders headers, ClientConnection connection, String topic);
+    Optional<Status> routeAuthorizationError(ClientHeaders headers, ClientConnection connection, String topic);
 
     /** Returns the error to send if the connection exceeds its user's connection quota. */
-    Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection);
+    Optional<Status> connectionAuthorizationError(ClientHeaders headers, ClientConnection connection);
 
     /** If true, access keys are ignored, and the server logs a warning for each client that sends one. */
     boolean isAccessControlOff();

@@ -82,7 +82,7 @@ public final class ClientSettingsNegotiator {
             return new Outcome.Malformed("publishing settings of a " + sent.getClientType());
         }
         for (Resource topic : sent.getPublishing().getTopicsList()) {
-            Optional<String> problem = ResourceNames.topicProblem(topic.getName());
+            Optional<String> problem = ResourceNames.topicNameError(topic.getName());
             if (problem.isPresent()) {
                 return new Outcome.Rejected(Statuses.of(Code.ILLEGAL_TOPIC, problem.get()));
             }
@@ -92,8 +92,8 @@ public final class ClientSettingsNegotiator {
                 .setValidateMessageType(true);
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder()
                 .setMaxAttempts(policy.sendAttempts())
-                .setExponentialBackoff(exponential(policy.sendBackoff()));
-        return accepted(sent.toBuilder().setPublishing(publishing).setBackoffPolicy(backoff));
+                .setExponentialBackoff(toProtoBackoff(policy.sendBackoff()));
+        return acceptedOutcome(sent.toBuilder().setPublishing(publishing).setBackoffPolicy(backoff));
     }
 
     private Outcome negotiateConsumer(Settings sent, ClientHeaders client) {
@@ -101,7 +101,7 @@ public final class ClientSettingsNegotiator {
             return new Outcome.Malformed("subscription settings of a producer");
         }
         Optional<String> groupProblem =
-                ResourceNames.groupProblem(sent.getSubscription().getGroup().getName());
+                ResourceNames.groupNameError(sent.getSubscription().getGroup().getName());
         if (groupProblem.isPresent()) {
             return new Outcome.Rejected(Statuses.of(Code.ILLEGAL_CONSUMER_GROUP, groupProblem.get()));
         }
@@ -111,7 +111,7 @@ public final class ClientSettingsNegotiator {
         }
         for (SubscriptionEntry entry : sent.getSubscription().getSubscriptionsList()) {
             Optional<String> problem =
-                    ResourceNames.topicProblem(entry.getTopic().getName());
+                    ResourceNames.topicNameError(entry.getTopic().getName());
             if (problem.isPresent()) {
                 return new Outcome.Rejected(Statuses.of(Code.ILLEGAL_TOPIC, problem.get()));
             }
@@ -123,17 +123,19 @@ public final class ClientSettingsNegotiator {
                 // would retry a failed message locally and block the other messages that it has received.
                 .setFifo(false)
                 .setReceiveBatchSize(
-                        PushBatchSizePolicy.isOfferedTo(client) ? ANNOUNCED_BATCH_SIZE : own.receiveBatchSize())
-                .setLongPollingTimeout(ProtoTimes.toProto(own.longPolling()));
+                        PushBatchSizePolicy.isLargeBatchOfferedTo(client)
+                                ? ANNOUNCED_BATCH_SIZE
+                                : own.receiveBatchSize())
+                .setLongPollingTimeout(ProtoTimes.toProto(own.longPollTimeout()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
-        if (client.node()) {
-            backoff.setExponentialBackoff(exponential(own.nodeJsBackoff()));
+        if (client.isNodeJs()) {
+            backoff.setExponentialBackoff(toProtoBackoff(own.nodeJsBackoff()));
         } else {
             CustomizedBackoff.Builder delays = CustomizedBackoff.newBuilder();
             own.redeliveryDelays().forEach(delay -> delays.addNext(ProtoTimes.toProto(delay)));
             backoff.setCustomizedBackoff(delays);
         }
-        return accepted(sent.toBuilder().setSubscription(subscription).setBackoffPolicy(backoff));
+        return acceptedOutcome(sent.toBuilder().setSubscription(subscription).setBackoffPolicy(backoff));
     }
 
     private static Optional<String> checkLimits(Subscription wanted) {
@@ -153,12 +155,12 @@ public final class ClientSettingsNegotiator {
     }
 
     /** Accepts the settings with client metrics turned off, which clients would otherwise export over gRPC. */
-    private static Outcome accepted(Settings.Builder settings) {
+    private static Outcome acceptedOutcome(Settings.Builder settings) {
         return new Outcome.Accepted(
                 settings.setMetric(Metric.newBuilder().setOn(false)).build());
     }
 
-    private static ExponentialBackoff exponential(ClientSettingsPolicy.Exponential backoff) {
+    private static ExponentialBackoff toProtoBackoff(ClientSettingsPolicy.Exponential backoff) {
         return ExponentialBackoff.newBuilder()
                 .setInitial(ProtoTimes.toProto(backoff.initial()))
                 .setMax(ProtoTimes.toProto(backoff.max()))

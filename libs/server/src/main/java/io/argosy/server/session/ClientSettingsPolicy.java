@@ -13,7 +13,7 @@ import java.util.List;
  *     send survives about 10 s without a leader
  * @param receiveBatchSize the maximum messages per response to a push consumer; 32 by default. Some client types get
  *     larger batches
- * @param longPolling the long polling timeout of push consumers, in whole seconds; 20 s by default
+ * @param longPollTimeout the long polling timeout of push consumers, in whole seconds; 20 s by default
  * @param deliveryAttempts the maximum delivery attempts to a push consumer before dead-lettering, including the first;
  *     17 by default
  * @param redeliveryDelays the delay after each failed delivery attempt; the last delay applies to all further attempts
@@ -24,7 +24,7 @@ public record ClientSettingsPolicy(
         int sendAttempts,
         Exponential sendBackoff,
         int receiveBatchSize,
-        Duration longPolling,
+        Duration longPollTimeout,
         int deliveryAttempts,
         List<Duration> redeliveryDelays,
         Exponential nodeJsBackoff) {
@@ -62,8 +62,8 @@ public record ClientSettingsPolicy(
         if (bodyBytesMax <= 0 || sendAttempts <= 0 || receiveBatchSize <= 0 || deliveryAttempts <= 0) {
             throw new IllegalArgumentException("sizes and attempts must be positive");
         }
-        if (longPolling.compareTo(Duration.ofSeconds(1)) < 0 || longPolling.toNanosPart() != 0) {
-            throw new IllegalArgumentException("long polling " + longPolling + " must be whole seconds");
+        if (longPollTimeout.compareTo(Duration.ofSeconds(1)) < 0 || longPollTimeout.toNanosPart() != 0) {
+            throw new IllegalArgumentException("long polling " + longPollTimeout + " must be whole seconds");
         }
         if (redeliveryDelays.isEmpty()) {
             throw new IllegalArgumentException("push consumers need a redelivery delay");
@@ -76,7 +76,14 @@ public record ClientSettingsPolicy(
         Duration last = delays.get(delays.size() - 1);
         var retryBackoff = new Exponential(first, last.compareTo(first) > 0 ? last : first, 2);
         return new ClientSettingsPolicy(
-                bodyBytesMax, sendAttempts, sendBackoff, receiveBatchSize, longPolling, attempts, delays, retryBackoff);
+                bodyBytesMax,
+                sendAttempts,
+                sendBackoff,
+                receiveBatchSize,
+                longPollTimeout,
+                attempts,
+                delays,
+                retryBackoff);
     }
 
     /** An exponential backoff: {@code min(initial * multiplier^n, max)}. */

@@ -10,18 +10,18 @@ import java.util.stream.Stream;
  */
 final class TelemetryMemoryReservation {
 
-    static final String EXHAUSTED_TEXT =
+    static final String MEMORY_EXHAUSTED_TEXT =
             "this caller has used up its share of the server's session memory: close clients,"
                     + " reduce their topics, or give the server a larger heap";
 
-    private static final int STREAM_BYTES = 1 << 10;
+    private static final int MEMORY_PER_STREAM_BYTES = 1 << 10;
     private static final int NAME_OVERHEAD_BYTES = 64;
 
     /**
      * A client's control (Telemetry) stream that needs at most this much memory is accepted even if other callers have
      * used up the memory for client sessions.
      */
-    private static final int ORDINARY_BYTES_MAX = 8 << 10;
+    private static final int SMALL_STREAM_BYTES_MAX = 8 << 10;
 
     private final ByteBudget budget;
 
@@ -35,7 +35,7 @@ final class TelemetryMemoryReservation {
 
     /** Grows the reservation to cover the names in the claim. Returns false if the memory is not available. */
     synchronized boolean reserve(ClientSessionAuthorizer.AccessClaim claim) {
-        long bytes = STREAM_BYTES
+        long bytes = MEMORY_PER_STREAM_BYTES
                 + Stream.concat(claim.readTopics().stream(), claim.writeTopics().stream())
                         .mapToLong(topic -> NAME_OVERHEAD_BYTES + topic.length())
                         .sum();
@@ -44,7 +44,7 @@ final class TelemetryMemoryReservation {
             return true;
         }
         if (!budget.tryReserve(increase)) {
-            if (bytes > ORDINARY_BYTES_MAX || budget.isShareUsedUp()) {
+            if (bytes > SMALL_STREAM_BYTES_MAX || budget.isPerCallerLimitReached()) {
                 return false;
             }
             budget.forceReserve(increase);

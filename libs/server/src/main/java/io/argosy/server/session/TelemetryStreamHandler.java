@@ -68,11 +68,11 @@ public final class TelemetryStreamHandler
      * ignores the response until it has the routes of all its topics. Without a repeat, it would receive no messages
      * for minutes.
      */
-    private static final int RESEND_COUNT = 5;
+    private static final int SETTINGS_RESEND_COUNT = 5;
 
     private static final Logger log = LoggerFactory.getLogger(TelemetryStreamHandler.class);
 
-    private final ClientSettingsNegotiator response;
+    private final ClientSettingsNegotiator settingsNegotiator;
     private final ClientActivityListener activityListener;
     private final DelayedActionScheduler scheduler;
     private final ClientSessionAuthorizer authorizer;
@@ -115,13 +115,13 @@ public final class TelemetryStreamHandler
      * @param namespaces supplies the namespaces that have their own topics and consumer groups; called on any thread
      */
     public TelemetryStreamHandler(
-            ClientSettingsNegotiator response,
+            ClientSettingsNegotiator settingsNegotiator,
             ClientActivityListener activityListener,
             ClientSessionAuthorizer authorizer,
             Supplier<Namespaces> namespaces,
             ClientRejectionCache rejections,
             DelayedActionScheduler scheduler) {
-        this.response = response;
+        this.settingsNegotiator = settingsNegotiator;
         this.activityListener = activityListener;
         this.authorizer = authorizer;
         this.namespaces = namespaces;
@@ -196,17 +196,20 @@ public final class TelemetryStreamHandler
      * names, and its user must be within the connection quota. Returns the error to send, or empty if the call is
      * allowed.
      */
-    public Optional<io.argosy.proto.v2.Status> problem(
+    public Optional<io.argosy.proto.v2.Status> authorizationError(
             ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
-        return authorizer.problem(headers, connection, claim).or(() -> connectionProblem(headers, connection));
+        return authorizer
+                .authorizationError(headers, connection, claim)
+                .or(() -> connectionAuthorizationError(headers, connection));
     }
 
     /**
      * Returns the error to send if the user's connection quota is exceeded. Calls forwarded by another server are
      * exempt, because that server's connection carries the calls of many users.
      */
-    private Optional<io.argosy.proto.v2.Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
-        return headers.forwarded() ? Optional.empty() : authorizer.connectionProblem(headers, connection);
+    private Optional<io.argosy.proto.v2.Status> connectionAuthorizationError(
+            ClientHeaders headers, ClientConnection connection) {
+        return headers.forwarded() ? Optional.empty() : authorizer.connectionAuthorizationError(headers, connection);
     }
 
     /**
@@ -214,12 +217,12 @@ public final class TelemetryStreamHandler
      * settings were recently rejected, returns that rejection, because many clients report only route lookup errors to
      * their application.
      */
-    public Optional<io.argosy.proto.v2.Status> routeProblem(
+    public Optional<io.argosy.proto.v2.Status> routeAuthorizationError(
             ClientHeaders headers, ClientConnection connection, String topic) {
         return rejections
-                .reasonOf(key(headers))
-                .or(() -> authorizer.routeProblem(headers, connection, topic))
-                .or(() -> connectionProblem(headers, connection));
+                .reasonOf(clientKeyOf(headers))
+                .or(() -> authorizer.routeAuthorizationError(headers, connection, topic))
+                .or(() -> connectionAuthorizationError(headers, connection));
     }
 
     private static List<TopicSubscription> subscriptions(Settings sent) {
@@ -231,13 +234,13 @@ public final class TelemetryStreamHandler
                 .toList();
     }
 
-    private String key(ClientHeaders headers) {
+    private String clientKeyOf(ClientHeaders headers) {
         return ClientKey.of(authorizer.identify(headers), headers.clientId());
     }
 
     /** Records client activity outside a Telemetry stream, such as a heartbeat. */
     public void recordActivity(ClientHeaders headers, ClientKind kind, String group) {
-        activityListener.onActivity(key(headers), kind, group);
+        activityListener.onActivity(clientKeyOf(headers), kind, group);
     }
 
     /**
@@ -245,13 +248,13 @@ public final class TelemetryStreamHandler
      * stream is closed as soon as its settings are answered.
      */
     public void onTermination(ClientHeaders headers) {
-        String client = key(headers);
+        String client = clientKeyOf(headers);
         terminatedClients.add(client);
         activityListener.onTermination(client);
     }
 
     /** Closes all streams during shutdown, so that clients reconnect to another server. */
-    public void completeAll() {
+    public void completeAllStreams() {
         openStreams.forEach(stream -> stream.close(Status.OK));
     }
 
@@ -264,7 +267,7 @@ public final class TelemetryStreamHandler
     }
 
     /** Returns the number of clients that have a Telemetry stream with accepted settings. */
-    public int size() {
+    public int registeredClientCount() {
         return streams.size();
     }
 
@@ -279,7 +282,7 @@ public final class TelemetryStreamHandler
             return new ServerCall.Listener<>() {};
         }
         if (authorizer.isUnauthenticated(headers)) {
-            stream.connection.restrictStream();
+            stream.connection.limitUnauthenticatedStream();
         } else {
             String user = authorizer.identify(headers).user();
             if (user.isEmpty()) {
@@ -287,7 +290,7 @@ public final class TelemetryStreamHandler
             } else {
                 stream.connection.chargeMemoryTo(user);
             }
-            if (!stream.chargeTo(user)) {
+            if (!stream.chargeMemoryTo(user)) {
                 return new ServerCall.Listener<>() {};
             }
         }
@@ -298,7 +301,7 @@ public final class TelemetryStreamHandler
                     headers.clientId());
         }
         openStreams.add(stream);
-        stream.endLaterIfUnregistered();
+        stream.scheduleRegistrationTimeout();
         call.request(1);
         return stream;
     }
@@ -307,7 +310,7 @@ public final class TelemetryStreamHandler
      * Returns the settings response with the topic and consumer group names as the client sent them, without the
      * namespace prefix that the server added.
      */
-    private static Settings withNamesOf(Settings told, Settings response) {
+    private static Settings withOriginalResourceNames(Settings told, Settings response) {
         Settings.Builder named = response.toBuilder();
         if (told.hasSubscription()) {
             named.getSubscriptionBuilder()
@@ -322,7 +325,7 @@ public final class TelemetryStreamHandler
         return named.build();
     }
 
-    private static int topics(Settings settings) {
+    private static int topicCount(Settings settings) {
         return settings.getSubscription().getSubscriptionsCount()
                 + settings.getPublishing().getTopicsCount();
     }
@@ -354,7 +357,7 @@ public final class TelemetryStreamHandler
         // Guarded by this, as are all writes to the call, because commands and responses come from different threads.
         private boolean closed;
         /** The {@link ClientKey} under which this stream gets commands. Empty unless its settings are accepted. */
-        private String registeredKey = "";
+        private String registeredClientKey = "";
 
         private boolean readWhenReady;
         /** The consumer group and topics in the client's settings, or empty until those settings are accepted. */
@@ -384,18 +387,18 @@ public final class TelemetryStreamHandler
         }
 
         /** Reserves session memory for this stream. At the user's limit, closes the stream and returns false. */
-        boolean chargeTo(String user) {
+        boolean chargeMemoryTo(String user) {
             if (connection.isGrpc()) {
                 memory = Optional.of(new TelemetryMemoryReservation(
-                        connection.shareOf(connection.limits().sessionBudget(), user)));
+                        connection.perCallerBudgetOf(connection.limits().sessionBudget(), user)));
             }
-            return reserve(AccessClaim.ofGroup(""));
+            return tryReserveMemory(AccessClaim.ofGroup(""));
         }
 
-        private boolean reserve(AccessClaim said) {
+        private boolean tryReserveMemory(AccessClaim said) {
             boolean fits = memory.map(charged -> charged.reserve(said)).orElse(true);
             if (!fits) {
-                close(Status.RESOURCE_EXHAUSTED.withDescription(TelemetryMemoryReservation.EXHAUSTED_TEXT));
+                close(Status.RESOURCE_EXHAUSTED.withDescription(TelemetryMemoryReservation.MEMORY_EXHAUSTED_TEXT));
             }
             return fits;
         }
@@ -453,11 +456,11 @@ public final class TelemetryStreamHandler
             String before;
             synchronized (this) {
                 String now = closed ? "" : client;
-                before = registeredKey;
+                before = registeredClientKey;
                 if (now.equals(before)) {
                     return;
                 }
-                registeredKey = now;
+                registeredClientKey = now;
             }
             if (!before.isEmpty()) {
                 unregister(before, this);
@@ -474,18 +477,18 @@ public final class TelemetryStreamHandler
             }
         }
 
-        void endLaterIfUnregistered() {
+        void scheduleRegistrationTimeout() {
             // The timer must not keep a closed stream, and thus its whole connection, in memory.
             WeakReference<ClientStream> stream = new WeakReference<>(this);
             scheduler.run(
                     REGISTRATION_TIMEOUT,
-                    () -> Optional.ofNullable(stream.get()).ifPresent(ClientStream::endIfUnregistered));
+                    () -> Optional.ofNullable(stream.get()).ifPresent(ClientStream::closeIfUnregistered));
         }
 
-        private void endIfUnregistered() {
+        private void closeIfUnregistered() {
             boolean counted;
             synchronized (this) {
-                counted = !registeredKey.isEmpty();
+                counted = !registeredClientKey.isEmpty();
             }
             if (!counted) {
                 close(Status.OK);
@@ -494,7 +497,7 @@ public final class TelemetryStreamHandler
 
         private void onCommand(TelemetryCommand command) {
             switch (command.getCommandCase()) {
-                case SETTINGS -> settings(command.getSettings());
+                case SETTINGS -> onSettings(command.getSettings());
                 case THREAD_STACK_TRACE,
                         VERIFY_MESSAGE_RESULT,
                         RECOVER_ORPHANED_TRANSACTION_COMMAND,
@@ -514,7 +517,7 @@ public final class TelemetryStreamHandler
             return claim.isPresent() && !namespaces.get().isolated(namespace).equals(isolatedNamespace);
         }
 
-        private void settings(Settings told) {
+        private void onSettings(Settings told) {
             Qualified<Settings> named = RequestNamespaceResolver.qualify(told, headers.namespace(), namespaces.get());
             if (named.mixedNamespaces()) {
                 reject(Qualified.MIXED_NAMESPACES);
@@ -523,20 +526,20 @@ public final class TelemetryStreamHandler
             Settings sent = named.request();
             namespace = RequestNamespaceResolver.namespace(told, headers.namespace());
             isolatedNamespace = named.isolatedNamespace();
-            Outcome outcome = response.negotiate(sent, headers);
+            Outcome outcome = settingsNegotiator.negotiate(sent, headers);
             if (outcome instanceof Outcome.Accepted accepted) {
                 TelemetryCommand answered = TelemetryCommand.newBuilder()
                         .setStatus(Statuses.OK)
-                        .setSettings(withNamesOf(told, accepted.settings()))
+                        .setSettings(withOriginalResourceNames(told, accepted.settings()))
                         .build();
                 AccessClaim said = AccessClaim.of(sent);
                 Optional<io.argosy.proto.v2.Status> problem = authorizer
-                        .problem(headers, connection, said)
-                        .or(() -> authorizer.connectionProblem(headers, connection));
+                        .authorizationError(headers, connection, said)
+                        .or(() -> authorizer.connectionAuthorizationError(headers, connection));
                 if (problem.isPresent()) {
                     reject(problem.get(), sent.getClientType(), answered);
-                } else if (reserve(said)) {
-                    admit(said, sent, answered);
+                } else if (tryReserveMemory(said)) {
+                    admitClient(said, sent, answered);
                 }
             } else if (outcome instanceof Outcome.Rejected wrong) {
                 reject(wrong.status());
@@ -547,9 +550,9 @@ public final class TelemetryStreamHandler
             }
         }
 
-        private void admit(AccessClaim said, Settings sent, TelemetryCommand answered) {
+        private void admitClient(AccessClaim said, Settings sent, TelemetryCommand answered) {
             claim = Optional.of(said);
-            String client = key(headers);
+            String client = clientKeyOf(headers);
             rejections.remove(client);
             boolean late = terminatedClients.remove(client);
             // Check whether the client's namespace was added to or removed from the cluster while its settings were
@@ -573,9 +576,9 @@ public final class TelemetryStreamHandler
             write(answered);
             if (late || renamed) {
                 close(Status.OK);
-            } else if (headers.node() && !settingsResent && topics(sent) > 1) {
+            } else if (headers.isNodeJs() && !settingsResent && topicCount(sent) > 1) {
                 settingsResent = true;
-                resendSettings(answered, RESEND_COUNT);
+                resendSettings(answered, SETTINGS_RESEND_COUNT);
             }
         }
 
@@ -586,7 +589,7 @@ public final class TelemetryStreamHandler
         private void reject(io.argosy.proto.v2.Status status, ClientType type, TelemetryCommand answered) {
             claim = Optional.empty();
             registerAs("");
-            if (headers.node()) {
+            if (headers.isNodeJs()) {
                 // An error status in a command makes the Node.js client fail its startup, as intended. Leave the stream
                 // open, because that client would reopen a closed stream forever, even after shutdown.
                 write(TelemetryCommand.newBuilder().setStatus(status).build());
@@ -597,14 +600,14 @@ public final class TelemetryStreamHandler
             } else {
                 // A push consumer can report an error to its application only during startup. So remember the error and
                 // close the stream. The client then retries its startup, and gets the error from its route lookup.
-                rejections.add(key(headers), status, () -> {
+                rejections.recordAndBroadcast(clientKeyOf(headers), status, () -> {
                     write(TelemetryCommand.newBuilder().setStatus(status).build());
                     // Repeat the error as the gRPC status, because RocketMQ clients log only that, and not the status
                     // inside the command.
                     close(grpcStatus(status.getCode()).withDescription(status.getMessage()));
                 });
             }
-            endLaterIfUnregistered();
+            scheduleRegistrationTimeout();
         }
 
         private static Status grpcStatus(Code code) {
@@ -616,7 +619,7 @@ public final class TelemetryStreamHandler
         }
 
         boolean isAuthorized(AccessClaim needs) {
-            return authorizer.problem(headers, connection, needs).isEmpty();
+            return authorizer.authorizationError(headers, connection, needs).isEmpty();
         }
 
         /**

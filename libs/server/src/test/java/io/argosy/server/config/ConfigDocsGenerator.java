@@ -8,7 +8,7 @@ public final class ConfigDocsGenerator {
     private ConfigDocsGenerator() {}
 
     /** Returns a Markdown table of the keys, in the given order. */
-    public static String markdown(List<ConfigKey<?>> keys) {
+    public static String renderMarkdown(List<ConfigKey<?>> keys) {
         var table = new StringBuilder("| Key | Default | Allowed values | Description |\n| --- | --- | --- | --- |\n");
         for (ConfigKey<?> key : keys) {
             table.append("| `")
@@ -18,7 +18,7 @@ public final class ConfigDocsGenerator {
                     .append(" | ");
             table.append(key.type().allowedValues())
                     .append(" | ")
-                    .append(key.doc().replace("|", "\\|"))
+                    .append(key.description().replace("|", "\\|"))
                     .append(" |\n");
         }
         return table.toString();

@@ -302,8 +302,8 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void referenceListsEveryKeyInOrder() {
-        assertThat(ConfigDocsGenerator.markdown(List.of(HEARTBEAT, ID))).isEqualTo("""
+    void generatedReferenceDocsListEveryKeyInOrder() {
+        assertThat(ConfigDocsGenerator.renderMarkdown(List.of(HEARTBEAT, ID))).isEqualTo("""
                         | Key | Default | Allowed values | Description |
                         | --- | --- | --- | --- |
                         | `raft.heartbeat` | `50ms` | 10ms to 10s | Between heartbeats |

@@ -14,7 +14,7 @@ class SecretFileCheckerTest {
     @TempDir
     private Path directory;
 
-    private SecretFileChecker file(String text) throws Exception {
+    private SecretFileChecker checkerForFileContaining(String text) throws Exception {
         return new SecretFileChecker(Files.writeString(directory.resolve("cluster.secret"), text), Map.of());
     }
 
@@ -25,7 +25,7 @@ class SecretFileCheckerTest {
 
     @Test
     void worldReadableFileIsReported() throws Exception {
-        SecretFileChecker secret = file("0123456789abcdef");
+        SecretFileChecker secret = checkerForFileContaining("0123456789abcdef");
 
         setPermissions("rw-r--r--", "rwxr-xr-x");
         assertThat(secret.worldReadableError())
@@ -43,21 +43,25 @@ class SecretFileCheckerTest {
 
     @Test
     void byteOrderMarkIsReported() throws Exception {
-        assertThat(file("\uFEFFb7ad6b7169203331").weakSecretWarning())
+        assertThat(checkerForFileContaining("\uFEFFb7ad6b7169203331").weakSecretWarning())
                 .hasValueSatisfying(text -> assertThat(text).contains("byte order mark"));
     }
 
     @Test
     void secretThatRepeatsItselfIsWeak() throws Exception {
         for (String weak : new String[] {"aaaaaaaaaaaaaaaa\n", "secretsecretsecretsecret", "f".repeat(64)}) {
-            assertThat(file(weak).weakSecretWarning()).as(weak).isPresent();
+            assertThat(checkerForFileContaining(weak).weakSecretWarning())
+                    .as(weak)
+                    .isPresent();
         }
         for (String good : new String[] {
             "b7ad6b7169203331",
             "b7ad6b71692033310af7651916cd43dd8448eb211c80319cb7ad6b7169203331\n",
             "x9!Kd-pQ2#vLm7+Rt"
         }) {
-            assertThat(file(good).weakSecretWarning()).as(good).isEmpty();
+            assertThat(checkerForFileContaining(good).weakSecretWarning())
+                    .as(good)
+                    .isEmpty();
         }
     }
 }

@@ -14,18 +14,19 @@ final class DiskChecksTest {
     @TempDir
     private Path directory;
 
-    private SystemCheckResult fsyncOf(long millis) {
+    private SystemCheckResult checkFsyncWithLatency(long millis) {
         AtomicLong nanos = new AtomicLong();
-        return new DiskChecks(LinuxSystemInfo.at(directory), directory.resolve("not/there/yet"))
+        return new DiskChecks(LinuxSystemInfo.withRoot(directory), directory.resolve("not/there/yet"))
                 .checkFsyncLatency(Duration.ofMillis(150), () -> nanos.addAndGet(millis * 1_000_000));
     }
 
     @Test
     void slowFsyncIsAWarningUnlessSlowEnoughToCauseElections() {
-        assertThat(fsyncOf(10).verdict()).isEqualTo(Verdict.FINE);
-        assertThat(fsyncOf(149).verdict()).isEqualTo(Verdict.ADVICE);
-        assertThat(fsyncOf(150).line()).startsWith("fsync: p99 of 150.0 ms, and should be p99 of 10 ms at most");
-        assertThat(fsyncOf(150).verdict()).isEqualTo(Verdict.PROBLEM);
+        assertThat(checkFsyncWithLatency(10).verdict()).isEqualTo(Verdict.FINE);
+        assertThat(checkFsyncWithLatency(149).verdict()).isEqualTo(Verdict.ADVICE);
+        assertThat(checkFsyncWithLatency(150).formatLine())
+                .startsWith("fsync: p99 of 150.0 ms, and should be p99 of 10 ms at most");
+        assertThat(checkFsyncWithLatency(150).verdict()).isEqualTo(Verdict.PROBLEM);
         assertThat(directory).isEmptyDirectory();
     }
 }

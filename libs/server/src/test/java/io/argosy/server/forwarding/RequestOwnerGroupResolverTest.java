@@ -40,7 +40,7 @@ final class RequestOwnerGroupResolverTest {
 
     private static final RouteSource ROUTES = new RouteSource() {
         @Override
-        public List<BrokerGroup> groups() {
+        public List<BrokerGroup> routedGroupNames() {
             return List.of(group("g1", true), group("g2", false), group("g3", true));
         }
 
@@ -48,8 +48,8 @@ final class RequestOwnerGroupResolverTest {
         public List<TopicQueues> placements(String topic) {
             return topic.equals("orders")
                     ? List.of(
-                            new TopicQueues(groups().get(1), 1, List.of()),
-                            new TopicQueues(groups().get(2), 1, List.of()))
+                            new TopicQueues(routedGroupNames().get(1), 1, List.of()),
+                            new TopicQueues(routedGroupNames().get(2), 1, List.of()))
                     : List.of();
         }
     };
@@ -127,7 +127,7 @@ final class RequestOwnerGroupResolverTest {
                         .build())) {
             String type = request.getDescriptorForType().getName();
             ClientRpcMethod method =
-                    ClientRpcMethod.named(type.replace("Request", "")).orElseThrow();
+                    ClientRpcMethod.findByName(type.replace("Request", "")).orElseThrow();
             assertThat(group(method, request.toByteString())).as(type).hasValue("g1");
         }
     }

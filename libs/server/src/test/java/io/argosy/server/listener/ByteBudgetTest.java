@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class ByteBudgetTest {
 
-    private static final int SMALL_BYTES = ByteBudget.SMALL_BYTES_MAX;
+    private static final int SMALL_BYTES = ByteBudget.SMALL_RESERVATION_BYTES_MAX;
     private static final int LARGE_BYTES = SMALL_BYTES + 1;
 
     @Test
@@ -27,7 +27,7 @@ final class ByteBudgetTest {
 
         assertThat(large).isEqualTo(6);
         assertThat(small).isEqualTo(2);
-        assertThat(budget.usedBytes()).isLessThanOrEqualTo(budget.max());
+        assertThat(budget.usedBytes()).isLessThanOrEqualTo(budget.capacityBytes());
     }
 
     @Test
@@ -90,7 +90,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void callerShareIsCappedByFreeSpaceButAdmitsSmallReservations() {
+    void perCallerBudgetIsCappedByFreeSpaceButAdmitsSmallReservations() {
         ByteBudget budget = new ByteBudget(100L * LARGE_BYTES, 10);
 
         assertThat(reserveUntilFull(budget.forUser("a"), LARGE_BYTES)).isEqualTo(50);

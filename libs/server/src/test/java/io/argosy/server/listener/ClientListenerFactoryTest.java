@@ -69,7 +69,7 @@ final class ClientListenerFactoryTest {
                 })
                 .build()
                 .start();
-        Server peer = PeerEndpoints.listener(anyPort, 1 << 10)
+        Server peer = PeerEndpoints.serverBuilder(anyPort, 1 << 10)
                 .addService(new OneGroup())
                 .build()
                 .start();
@@ -80,7 +80,7 @@ final class ClientListenerFactoryTest {
             var unused = ClusterGrpc.newFutureStub(client).describeCluster(DescribeClusterRequest.getDefaultInstance());
             entered.get(60, TimeUnit.SECONDS);
 
-            assertThat(groupSeenBy(PeerEndpoints.channel(
+            assertThat(queryBrokerGroupName(PeerEndpoints.channelBuilder(
                             new InetSocketAddress(anyPort.getAddress(), peer.getPort()), 1 << 10)))
                     .isEqualTo("g1");
         } finally {
@@ -93,8 +93,8 @@ final class ClientListenerFactoryTest {
 
     @Test
     void plaintextAndTlsClientsShareOnePort() throws Exception {
-        assertThat(groupSeenBy(channel().usePlaintext())).isEqualTo("g1");
-        assertThat(groupSeenBy(channel()
+        assertThat(queryBrokerGroupName(channel().usePlaintext())).isEqualTo("g1");
+        assertThat(queryBrokerGroupName(channel()
                         .sslContext(GrpcSslContexts.forClient()
                                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                                 .build())))
@@ -107,7 +107,7 @@ final class ClientListenerFactoryTest {
         Server checked = TestListeners.start(
                 ClientPortTls.of(certificate), ClientLimits.ofProcess(1 << 10), new OneGroup().bindService());
         try {
-            assertThat(groupSeenBy(NettyChannelBuilder.forAddress("localhost", checked.getPort())
+            assertThat(queryBrokerGroupName(NettyChannelBuilder.forAddress("localhost", checked.getPort())
                             .sslContext(GrpcSslContexts.forClient()
                                     .trustManager(certificate.certificate())
                                     .build())))
@@ -135,7 +135,7 @@ final class ClientListenerFactoryTest {
             }
         }
 
-        assertThat(groupSeenBy(channel().usePlaintext())).isEqualTo("g1");
+        assertThat(queryBrokerGroupName(channel().usePlaintext())).isEqualTo("g1");
     }
 
     @Test
@@ -156,7 +156,7 @@ final class ClientListenerFactoryTest {
             }
             await().atMost(60, TimeUnit.SECONDS)
                     .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-                    .until(() -> groupSeenBy(NettyChannelBuilder.forAddress("127.0.0.1", small.getPort())
+                    .until(() -> queryBrokerGroupName(NettyChannelBuilder.forAddress("127.0.0.1", small.getPort())
                                     .usePlaintext())
                             .equals("g1"));
         } finally {
@@ -177,14 +177,14 @@ final class ClientListenerFactoryTest {
                     SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), few.getPort()))) {
                 assertThat(first.isConnected()).isTrue();
                 // Another thread could otherwise count a later connection first, and reject this one.
-                await().until(() -> limits.connections().checkedCount() == 1);
+                await().until(() -> limits.connections().completedLimitChecks() == 1);
                 await().untilAsserted(() -> assertThatThrownBy(
-                                () -> groupSeenBy(NettyChannelBuilder.forAddress("127.0.0.1", few.getPort())
+                                () -> queryBrokerGroupName(NettyChannelBuilder.forAddress("127.0.0.1", few.getPort())
                                         .usePlaintext()))
                         .hasMessageContaining("at most 1 connections from one address"));
             }
             await().ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-                    .until(() -> groupSeenBy(NettyChannelBuilder.forAddress("127.0.0.1", few.getPort())
+                    .until(() -> queryBrokerGroupName(NettyChannelBuilder.forAddress("127.0.0.1", few.getPort())
                                     .usePlaintext())
                             .equals("g1"));
         } finally {
@@ -203,7 +203,7 @@ final class ClientListenerFactoryTest {
                 connections.add(
                         SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), few.getPort())));
             }
-            await().until(() -> limits.connections().checkedCount() == 20);
+            await().until(() -> limits.connections().completedLimitChecks() == 20);
         } finally {
             for (SocketChannel connection : connections) {
                 connection.close();
@@ -236,7 +236,7 @@ final class ClientListenerFactoryTest {
         return NettyChannelBuilder.forAddress("127.0.0.1", server.getPort());
     }
 
-    private static String groupSeenBy(NettyChannelBuilder builder) throws Exception {
+    private static String queryBrokerGroupName(NettyChannelBuilder builder) throws Exception {
         ManagedChannel channel = builder.build();
         try {
             return ClusterGrpc.newBlockingStub(channel)

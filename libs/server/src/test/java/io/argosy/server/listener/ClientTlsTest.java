@@ -95,7 +95,7 @@ final class ClientTlsTest {
         files = new PemFiles(directory.resolve("server.pem"), directory.resolve("server.key"));
         caFile = directory.resolve("authority.pem");
         Files.writeString(caFile, PemCodec.of(authority.certificate()));
-        writeCertificate(authority.forServer("broker-1", now, YEAR, RANDOM));
+        writeCertificate(authority.issueForServer("broker-1", now, YEAR, RANDOM));
         tls = ClientPortTls.of(
                 new ServerTlsConfig(Optional.of(files), Optional.of(caFile), TlsUse.REQUIRED, TlsUse.PREFERRED),
                 peers,
@@ -153,9 +153,9 @@ final class ClientTlsTest {
 
     @Test
     void certificateSignedByTheCaIdentifiesItsUser() throws Exception {
-        CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate shop = authority.issueForUser("shop", now, YEAR, RANDOM);
         CertificateAuthority.IssuedCertificate untrusted =
-                CertificateAuthority.create(now, YEAR, RANDOM).forUser("shop", now, YEAR, RANDOM);
+                CertificateAuthority.create(now, YEAR, RANDOM).issueForUser("shop", now, YEAR, RANDOM);
 
         assertThat(call(shop.key(), shop.certificate())).isEqualTo("shop");
         assertThatThrownBy(() -> call(untrusted.key(), untrusted.certificate())).hasMessageContaining("UNAVAILABLE");
@@ -164,7 +164,7 @@ final class ClientTlsTest {
     /** A machine may have the name of a user. */
     @Test
     void serverCertificateIdentifiesNoUser() throws Exception {
-        CertificateAuthority.IssuedCertificate server = authority.forServer("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate server = authority.issueForServer("shop", now, YEAR, RANDOM);
 
         assertThat(call(server.key(), server.certificate())).isEmpty();
     }
@@ -206,7 +206,7 @@ final class ClientTlsTest {
         tls.reload();
         assertThat(call(channel().sslContext(client().build()))).isEmpty();
 
-        writeCertificate(other.forServer("broker-1", now, Duration.ofDays(3), RANDOM));
+        writeCertificate(other.issueForServer("broker-1", now, Duration.ofDays(3), RANDOM));
         tls.reload();
         authority = other;
         assertThat(call(channel().sslContext(client().build()))).isEmpty();
@@ -217,7 +217,8 @@ final class ClientTlsTest {
     /** As while the two files are being copied. */
     @Test
     void mismatchedKeyIsNotLoaded() throws Exception {
-        CertificateAuthority.IssuedCertificate next = authority.forServer("broker-1", now, Duration.ofDays(3), RANDOM);
+        CertificateAuthority.IssuedCertificate next =
+                authority.issueForServer("broker-1", now, Duration.ofDays(3), RANDOM);
 
         Files.writeString(files.certificateChain(), PemCodec.of(next.certificate()));
         tls.reload();
@@ -233,7 +234,7 @@ final class ClientTlsTest {
     /** Programs write such files for each other, some of them with words of their own in between. */
     @Test
     void certificatesAndKeyMayShareAFile() throws Exception {
-        CertificateAuthority.IssuedCertificate issued = authority.forServer("broker-1", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate issued = authority.issueForServer("broker-1", now, YEAR, RANDOM);
         String certificate = PemCodec.of(issued.certificate());
         String key = PemCodec.of(issued.key());
         Path shared = directory.resolve("shared.pem");
@@ -257,7 +258,7 @@ final class ClientTlsTest {
 
     @Test
     void caIsKeptWhileItsFileHasNoCertificate() throws Exception {
-        CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate shop = authority.issueForUser("shop", now, YEAR, RANDOM);
 
         for (String content :
                 new String[] {"", "\n", PemCodec.of(authority.certificate()).substring(0, 100)}) {

@@ -21,10 +21,10 @@ class ConnectionLifecycleFilterTest {
         CertificateAuthority company = CertificateAuthority.create("Company", now, YEAR, RANDOM);
 
         assertThat(ConnectionLifecycleFilter.issuedAt(
-                        own.forUser("shop", now, YEAR, RANDOM).certificate()))
+                        own.issueForUser("shop", now, YEAR, RANDOM).certificate()))
                 .isEqualTo(now);
         assertThat(ConnectionLifecycleFilter.issuedAt(
-                        company.forUser("shop", now, YEAR, RANDOM).certificate()))
+                        company.issueForUser("shop", now, YEAR, RANDOM).certificate()))
                 .as("since when it is valid: more is not known of others")
                 .isBefore(now);
     }

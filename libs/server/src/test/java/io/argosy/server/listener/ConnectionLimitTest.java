@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class ConnectionLimitTest {
 
-    private long files = 100;
+    private long openFileCount = 100;
     private long nowNanos = 12345;
     private final List<Client> openClients = new ArrayList<>();
 
@@ -21,7 +21,7 @@ final class ConnectionLimitTest {
             new FileDescriptorCounter() {
                 @Override
                 public long openCount() {
-                    return files
+                    return openFileCount
                             + openClients.stream()
                                     .filter(client -> !client.closed)
                                     .count();
@@ -36,13 +36,13 @@ final class ConnectionLimitTest {
 
     /** Ended is not closed: that happens on the connection's own thread. */
     private static final class Client implements IdleConnectionTracker.Connection {
-        int calls;
+        int callCount;
         boolean hasActiveCall;
         boolean closed;
 
         @Override
         public int lastCallId() {
-            return calls;
+            return callCount;
         }
 
         @Override
@@ -60,7 +60,7 @@ final class ConnectionLimitTest {
     void tenPercentOfFileDescriptorsStayFreeRegardlessOfOpenFiles() {
         assertThat(openUntilRejected()).isEqualTo(400 - 40 - 100);
 
-        files += 30; // The log grows.
+        openFileCount += 30; // The log grows.
         advanceSeconds(2);
         close(20);
         assertThat(openUntilRejected()).isZero();
@@ -71,20 +71,20 @@ final class ConnectionLimitTest {
     @Test
     void leastUsedConnectionsAreClosedWhenTheLogNeedsDescriptors() {
         assertThat(openUntilRejected()).isEqualTo(260);
-        limit.enforce();
+        limit.closeExcessConnections();
         assertThat(disconnectedIndexes()).isEmpty();
 
-        files += 3;
+        openFileCount += 3;
         advanceSeconds(2);
-        openClients.forEach(client -> client.calls++);
-        openClients.get(7).calls--;
-        openClients.get(100).calls--;
-        openClients.get(259).calls--;
-        limit.enforce();
+        openClients.forEach(client -> client.callCount++);
+        openClients.get(7).callCount--;
+        openClients.get(100).callCount--;
+        openClients.get(259).callCount--;
+        limit.closeExcessConnections();
         assertThat(disconnectedIndexes()).containsExactlyInAnyOrder(7, 100, 259);
 
         advanceSeconds(2);
-        limit.enforce();
+        limit.closeExcessConnections();
         assertThat(disconnectedIndexes()).hasSize(3);
     }
 
@@ -92,16 +92,16 @@ final class ConnectionLimitTest {
     void idleConnectionIsEventuallyEvicted() {
         openUntilRejected();
         openClients.get(3).hasActiveCall = true;
-        limit.enforce();
+        limit.closeExcessConnections();
         advanceSeconds(9);
-        openClients.forEach(client -> client.calls++);
-        openClients.get(3).calls--;
-        openClients.get(4).calls--;
-        limit.enforce();
+        openClients.forEach(client -> client.callCount++);
+        openClients.get(3).callCount--;
+        openClients.get(4).callCount--;
+        limit.closeExcessConnections();
         assertThat(limit.tryOpen(new Client())).isFalse();
 
         advanceSeconds(2);
-        limit.enforce();
+        limit.closeExcessConnections();
         assertThat(limit.tryOpen(new Client())).isTrue();
         assertThat(disconnectedIndexes()).containsExactly(4);
         assertThat(limit.tryOpen(new Client())).isFalse();
@@ -122,23 +122,23 @@ final class ConnectionLimitTest {
 
     @Test
     void onlyAFewRejectedConnectionsStayOpenToReceiveTheReason() {
-        assertThat(limit.maySendRejection(client(1, 1001))).isFalse();
-        assertThat(limit.maySendRejection(client(1, 1002))).isTrue();
-        assertThat(limit.maySendRejection(client(1, 1003))).isFalse();
+        assertThat(limit.maySendRejection(clientAddress(1, 1001))).isFalse();
+        assertThat(limit.maySendRejection(clientAddress(1, 1002))).isTrue();
+        assertThat(limit.maySendRejection(clientAddress(1, 1003))).isFalse();
 
         for (int machine = 2; machine <= 10; machine++) {
-            assertThat(limit.maySendRejection(client(machine, 1001))).isFalse();
-            assertThat(limit.maySendRejection(client(machine, 1002))).isTrue();
+            assertThat(limit.maySendRejection(clientAddress(machine, 1001))).isFalse();
+            assertThat(limit.maySendRejection(clientAddress(machine, 1002))).isTrue();
         }
-        assertThat(limit.maySendRejection(client(11, 1001))).isFalse();
-        assertThat(limit.maySendRejection(client(11, 1002))).isFalse();
+        assertThat(limit.maySendRejection(clientAddress(11, 1001))).isFalse();
+        assertThat(limit.maySendRejection(clientAddress(11, 1002))).isFalse();
 
         limit.onRejectionSent();
-        assertThat(limit.maySendRejection(client(11, 1003))).isFalse();
-        assertThat(limit.maySendRejection(client(11, 1004))).isTrue();
+        assertThat(limit.maySendRejection(clientAddress(11, 1003))).isFalse();
+        assertThat(limit.maySendRejection(clientAddress(11, 1004))).isTrue();
     }
 
-    private static InetSocketAddress client(int machine, int port) {
+    private static InetSocketAddress clientAddress(int machine, int port) {
         try {
             return new InetSocketAddress(InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) machine}), port);
         } catch (UnknownHostException e) {
@@ -164,7 +164,7 @@ final class ConnectionLimitTest {
 
     private void close(int count) {
         for (int i = 0; i < count; i++) {
-            limit.closed(openClients.remove(openClients.size() - 1));
+            limit.onConnectionClosed(openClients.remove(openClients.size() - 1));
         }
     }
 

@@ -71,15 +71,15 @@ final class LargeFramesTest {
     @Test
     void peerGetsLargeFramesOnlyAfterAuthentication() throws Exception {
         PeerTls tls = PeerTls.of(new byte[32], new SecureRandom());
-        NettyServerBuilder listener = PeerEndpoints.listener(ANY_PORT, 4 << 20);
-        tls.applyTo(listener, (address, reason) -> {});
+        NettyServerBuilder listener = PeerEndpoints.serverBuilder(ANY_PORT, 4 << 20);
+        tls.enableTls(listener, (address, reason) -> {});
         int proofBytes = 7;
         Server server = start(listener, (call, request) -> {
             if (request.length == proofBytes) {
                 PeerTls.markAuthenticated(call.getAttributes());
             }
         });
-        Caller peer = new Caller(server, tls::applyTo);
+        Caller peer = new Caller(server, tls::enableTls);
 
         assertThat(peer.frameBytesAfter(100)).isEqualTo(SMALL_FRAME_BYTES);
         assertThat(peer.frameBytesAfter(proofBytes)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
@@ -92,7 +92,7 @@ final class LargeFramesTest {
     void clientGetsLargeFramesWithItsFirstLargeMessage() throws Exception {
         Caller client = new Caller(startClientPort(ClientLimits.of(16 << 20, 16 << 20, 20)), plaintext -> {});
 
-        assertThat(client.frameBytesAfter(ClientListenerFactory.UNSOLICITED_BYTES_MAX))
+        assertThat(client.frameBytesAfter(ClientListenerFactory.INITIAL_WINDOW_MESSAGE_BYTES_MAX))
                 .isEqualTo(SMALL_FRAME_BYTES);
         assertThat(client.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
         assertThat(client.frameBytesAfter(3 << 20)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
@@ -152,7 +152,7 @@ final class LargeFramesTest {
         private final ManagedChannel channel;
 
         Caller(Server server, Consumer<NettyChannelBuilder> security) {
-            NettyChannelBuilder builder = PeerEndpoints.channel(
+            NettyChannelBuilder builder = PeerEndpoints.channelBuilder(
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), 4 << 20)
                     .eventLoopGroup(clientThread)
                     .channelFactory(() -> socket);

@@ -37,13 +37,13 @@ class PeerEndpointsTest {
     /** The first forwarded call opens a stream to the leader, and later calls use it too. */
     @Test
     void outgoingCallOutlivesTheIncomingCallThatStartedIt() throws Exception {
-        Server server = PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
+        Server server = PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
                 .addService(ServerServiceDefinition.builder("test.Echo")
                         .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(PeerEndpointsTest::echo))
                         .build())
                 .build()
                 .start();
-        ManagedChannel channel = PeerEndpoints.channel(
+        ManagedChannel channel = PeerEndpoints.channelBuilder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()), 1 << 20)
                 .build();
         try {
@@ -71,7 +71,7 @@ class PeerEndpointsTest {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         ClientPortTls tls = TestListeners.selfSignedTls();
 
-        assertThat(permittedPingSeconds(PeerEndpoints.listener(anywhere, 1 << 20)))
+        assertThat(permittedPingSeconds(PeerEndpoints.serverBuilder(anywhere, 1 << 20)))
                 .isEqualTo(5);
         assertThat(permittedPingSeconds(ClientListenerFactory.builder(anywhere, tls, ClientLimits.ofProcess(1 << 10))))
                 .isEqualTo(5);

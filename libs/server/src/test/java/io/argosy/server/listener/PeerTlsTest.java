@@ -69,7 +69,7 @@ class PeerTlsTest {
 
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private int files;
+    private int secretFileCounter;
 
     @AfterEach
     void close() {
@@ -79,7 +79,7 @@ class PeerTlsTest {
 
     /** A process of a cluster, with a secret file. */
     private final class Member {
-        final Path file = directory.resolve("secret-" + files++);
+        final Path file = directory.resolve("secret-" + secretFileCounter++);
         final ClusterSecret secret;
         final PeerCredentials credentials;
         final PeerProver prover;
@@ -102,7 +102,7 @@ class PeerTlsTest {
 
         int listen() throws IOException {
             NettyServerBuilder builder =
-                    PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+                    PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
             new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secureListener(builder);
             return start(builder.addService(new EchoTlsService()).intercept(new Sessions()));
         }
@@ -255,7 +255,7 @@ class PeerTlsTest {
     @Test
     void plaintextCallersAreRejectedWithTheReason() throws IOException {
         int port = new Member(OLD_SECRET).listen();
-        ManagedChannel plaintext = PeerEndpoints.channel(
+        ManagedChannel plaintext = PeerEndpoints.channelBuilder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20)
                 .build();
         channels.add(plaintext);
@@ -264,7 +264,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void idleUnauthenticatedConnectionsAreEvictedForMembers() throws IOException {
+    void idleUnauthenticatedConnectionsAreEvictedToAdmitClusterMembers() throws IOException {
         Member server = new Member(OLD_SECRET);
         int port = server.listen();
         List<Socket> silent = new ArrayList<>();
@@ -339,8 +339,8 @@ class PeerTlsTest {
     /** As a call that belongs to another broker group. */
     private String forward(Member caller, int port) {
         NettyChannelBuilder builder =
-                PeerEndpoints.channel(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
-        caller.credentials.tls().applyToClientPortChannel(builder);
+                PeerEndpoints.channelBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
+        caller.credentials.tls().enableTlsToClientPort(builder);
         ManagedChannel channel = builder.build();
         channels.add(channel);
         return call(channel);

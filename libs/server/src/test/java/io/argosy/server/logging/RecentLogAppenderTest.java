@@ -22,7 +22,7 @@ final class RecentLogAppenderTest {
             log("io.argosy.Here", Level.INFO, "event " + i);
         }
 
-        assertThat(appender.text().lines())
+        assertThat(appender.bufferedText().lines())
                 .hasSize(RecentLogAppender.EVENTS_MAX)
                 .first()
                 .asString()
@@ -35,7 +35,7 @@ final class RecentLogAppenderTest {
             log("io.argosy.Here", Level.ERROR, "x".repeat(RecentLogAppender.CHARS_MAX / 3));
         }
 
-        assertThat(appender.text().lines()).hasSize(2);
+        assertThat(appender.bufferedText().lines()).hasSize(2);
     }
 
     @Test
@@ -43,6 +43,8 @@ final class RecentLogAppenderTest {
         log("io.argosy.Here", Level.DEBUG, "one message");
         log("io.grpc.Transport", Level.WARN, "bytes of a request");
 
-        assertThat(appender.text()).contains("WARN", "io.grpc.Transport").doesNotContain("one message", "bytes of");
+        assertThat(appender.bufferedText())
+                .contains("WARN", "io.grpc.Transport")
+                .doesNotContain("one message", "bytes of");
     }
 }

@@ -92,7 +92,7 @@ final class MetricsAndHealthServerTest {
 
     @Test
     void infoTextIsReportedWithoutAffectingReadiness() throws Exception {
-        readiness.addInfo("name servers", () -> Optional.of("one refuses this replica"));
+        readiness.addInfoCheck("name servers", () -> Optional.of("one refuses this replica"));
 
         HttpResponse<String> starting = get("/readyz");
         readiness.markStarted();

@@ -27,7 +27,7 @@ final class ServerLauncherTest {
 
     @Test
     void goodConfigurationStartsTheServer() {
-        ServerLauncher.StartResult started = start(process(), "--client.port=1");
+        ServerLauncher.StartResult started = start(newLauncher(), "--client.port=1");
 
         assertThat(started.server()).isPresent();
     }
@@ -36,7 +36,7 @@ final class ServerLauncherTest {
     void badConfigurationIsReportedWithLineAndExitCode(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("namesrv.yaml"), "client:\n  prot: 5\n");
 
-        ServerLauncher.StartResult started = start(process(), "--config", file.toString());
+        ServerLauncher.StartResult started = start(newLauncher(), "--config", file.toString());
 
         assertThat(started.server()).isEmpty();
         assertThat(started.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION);
@@ -46,7 +46,7 @@ final class ServerLauncherTest {
 
     @Test
     void missingConfigurationFileIsReported(@TempDir Path directory) {
-        ServerLauncher.StartResult started = start(process(), "--config=" + directory.resolve("none.yaml"));
+        ServerLauncher.StartResult started = start(newLauncher(), "--config=" + directory.resolve("none.yaml"));
 
         assertThat(started.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("none.yaml: no such file");
@@ -89,15 +89,15 @@ final class ServerLauncherTest {
 
     @Test
     void helpListsKeysWithDefaultsAndVariables() {
-        assertThat(start(process(), "--help").exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(start(newLauncher(), "--help").exitCode()).isEqualTo(ExitCode.OK);
 
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .contains("--client.port=", "0 to 65535; default 8081; ARGOSY_CLIENT_PORT");
     }
 
     @Test
-    void checkValidatesWithoutStarting() {
-        ServerLauncher.StartResult started = start(process(), "--check", "--client.port=1");
+    void checkOptionValidatesConfigurationWithoutStarting() {
+        ServerLauncher.StartResult started = start(newLauncher(), "--check", "--client.port=1");
 
         assertThat(started.server()).isEmpty();
         assertThat(out.toString(StandardCharsets.UTF_8))
@@ -118,7 +118,7 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkWarnsAboutLikelyMistakes() {
+    void checkOptionWarnsAboutLikelyMistakes() {
         ServerLauncher doubtful = new ServerLauncher("namesrv", List.of(PORT), config -> new IdleStarter() {
             @Override
             public List<String> warnings() {
@@ -132,7 +132,7 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkReportsMachineProblemsSeparatelyFromConfiguration() {
+    void checkOptionReportsMachineProblemsSeparatelyFromConfiguration() {
         ServerLauncher cramped = new ServerLauncher("broker", List.of(PORT), config -> new IdleStarter() {
             @Override
             public List<String> machineProblems() {
@@ -174,19 +174,19 @@ final class ServerLauncherTest {
 
     @Test
     void checkOptionPrintsDefaultValues() {
-        start(process(), "--check");
+        start(newLauncher(), "--check");
 
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("client.port=8081 (default)");
     }
 
     @Test
     void versionOptionPrintsTheBuildVersion() {
-        start(process(), "--version");
+        start(newLauncher(), "--version");
 
         assertThat(out.toString(StandardCharsets.UTF_8)).containsPattern("^argosy namesrv [0-9]+\\.[0-9]+\\.[0-9]+");
     }
 
-    private static ServerLauncher process() {
+    private static ServerLauncher newLauncher() {
         return new ServerLauncher("namesrv", List.of(PORT), config -> () -> () -> {});
     }
 

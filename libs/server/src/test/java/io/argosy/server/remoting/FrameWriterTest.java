@@ -18,7 +18,7 @@ final class FrameWriterTest {
 
     private int flushes;
     private final List<Integer> writtenIds = new ArrayList<>();
-    private ByteString expected = ByteString.EMPTY;
+    private ByteString expectedBytes = ByteString.EMPTY;
 
     private final EmbeddedChannel channel = new EmbeddedChannel(
             new ChannelOutboundHandlerAdapter() {
@@ -47,7 +47,7 @@ final class FrameWriterTest {
 
         assertThat(flushes).isEqualTo(1);
         assertThat(writtenIds).hasSize(1000).isSorted();
-        assertThat(outboundBytes()).isEqualTo(expected);
+        assertThat(outboundBytes()).isEqualTo(expectedBytes);
     }
 
     @Test
@@ -60,7 +60,7 @@ final class FrameWriterTest {
         channel.runPendingTasks();
 
         assertThat(writtenIds).containsExactly(1, 2, 3);
-        assertThat(outboundBytes()).isEqualTo(expected);
+        assertThat(outboundBytes()).isEqualTo(expectedBytes);
     }
 
     @Test
@@ -76,7 +76,9 @@ final class FrameWriterTest {
     private void write(int opaque, int bodyBytes) {
         RemotingFrame frame =
                 RemotingFrame.request(1, opaque, false, Map.of(), ByteString.copyFromUtf8("b".repeat(bodyBytes)));
-        expected = expected.concat(ByteString.copyFrom(frame.encodeHead())).concat(frame.body());
+        expectedBytes = expectedBytes
+                .concat(ByteString.copyFrom(frame.encodePrefixAndHeader()))
+                .concat(frame.body());
         writer.write(frame, () -> writtenIds.add(opaque));
     }
 

@@ -28,12 +28,12 @@ class RemotingFrameTest {
 
     @Test
     void binaryHeaderRoundTrips() {
-        assertThat(decode(frame(true).encodeHead())).isEqualTo(frame(true));
+        assertThat(decode(frame(true).encodePrefixAndHeader())).isEqualTo(frame(true));
     }
 
     @Test
     void jsonHeaderRoundTripsWithTheServerLanguage() {
-        RemotingFrame read = decode(frame(false).encodeHead());
+        RemotingFrame read = decode(frame(false).encodePrefixAndHeader());
 
         assertThat(read.fields()).isEqualTo(frame(false).fields());
         assertThat(read.remark()).isEqualTo("why \"so\"");
@@ -46,7 +46,7 @@ class RemotingFrameTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void headerTruncatedAtAnyByteIsRejected(boolean binary) {
-        byte[] head = frame(binary).encodeHead();
+        byte[] head = frame(binary).encodePrefixAndHeader();
         int second = ByteBuffer.wrap(head).getInt(4);
         for (int end = 8; end < head.length; end++) {
             ByteBuffer cut = ByteBuffer.wrap(Arrays.copyOfRange(head, 8, end));
@@ -59,17 +59,18 @@ class RemotingFrameTest {
     void responseUsesTheEncodingAndIdOfItsRequest() {
         RemotingFrame response = frame(true).response(17, "no topic", Map.of(), ByteString.copyFromUtf8("x"));
 
-        assertThat(response.binary()).isTrue();
+        assertThat(response.hasBinaryHeader()).isTrue();
         assertThat(response.opaque()).isEqualTo(77);
         assertThat(response.isResponse()).isTrue();
-        assertThat(ByteBuffer.wrap(response.encodeHead()).getInt()).isEqualTo(response.encodeHead().length - 4 + 1);
+        assertThat(ByteBuffer.wrap(response.encodePrefixAndHeader()).getInt())
+                .isEqualTo(response.encodePrefixAndHeader().length - 4 + 1);
     }
 
     @Test
     void versionCodesMapToNames() {
-        assertThat(ClientLanguageCodes.version(401)).isEqualTo("4.9.4");
-        assertThat(ClientLanguageCodes.version(409)).isEqualTo("4.9.8");
-        assertThat(ClientLanguageCodes.version(413)).isEqualTo("5.0.0");
-        assertThat(ClientLanguageCodes.version(479)).isEqualTo("5.3.3");
+        assertThat(ClientLanguageCodes.versionName(401)).isEqualTo("4.9.4");
+        assertThat(ClientLanguageCodes.versionName(409)).isEqualTo("4.9.8");
+        assertThat(ClientLanguageCodes.versionName(413)).isEqualTo("5.0.0");
+        assertThat(ClientLanguageCodes.versionName(479)).isEqualTo("5.3.3");
     }
 }

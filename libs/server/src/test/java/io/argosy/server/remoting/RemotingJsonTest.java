@@ -18,13 +18,13 @@ class RemotingJsonTest {
 
         assertThat(heartbeat.text("clientID")).contains("10.0.0.1@7#1");
         RemotingJson entry = heartbeat
-                .objects("consumerDataSet")
+                .getObjectList("consumerDataSet")
                 .get(0)
-                .objects("subscriptionDataSet")
+                .getObjectList("subscriptionDataSet")
                 .get(0);
         assertThat(entry.text("subString")).contains("a \"b\" 中");
-        assertThat(entry.number("subVersion")).isEqualTo(1_700_000_000_000L);
-        assertThat(heartbeat.number("rate")).isEqualTo(-1500);
+        assertThat(entry.getLong("subVersion")).isEqualTo(1_700_000_000_000L);
+        assertThat(heartbeat.getLong("rate")).isEqualTo(-1500);
         assertThat(heartbeat.text("nothing")).isEmpty();
         assertThat(heartbeat.text("1")).contains("bare");
     }

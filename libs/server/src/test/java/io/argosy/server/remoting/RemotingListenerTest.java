@@ -48,14 +48,14 @@ class RemotingListenerTest {
                     new RouteSource.Replica(3, "b3", 10911, "b3:1", false)),
             Optional.empty());
 
-    private RemotingDispatcher clients;
+    private RemotingDispatcher dispatcher;
     private Server server;
 
     @BeforeEach
     void start() throws Exception {
         RouteSource routes = new RouteSource() {
             @Override
-            public List<BrokerGroup> groups() {
+            public List<BrokerGroup> routedGroupNames() {
                 return List.of(GROUP);
             }
 
@@ -64,7 +64,7 @@ class RemotingListenerTest {
                 return topic.equals("t") ? List.of(new TopicQueues(GROUP, 4, List.of(MessageType.NORMAL))) : List.of();
             }
         };
-        clients = new RemotingDispatcher(
+        dispatcher = new RemotingDispatcher(
                 new RemotingDispatcher.Dependencies(
                         List.of(),
                         routes,
@@ -76,7 +76,7 @@ class RemotingListenerTest {
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         TestListeners.selfSignedTls(),
                         ClientLimits.of(32 << 20, 32 << 20, 100),
-                        Optional.of(clients))
+                        Optional.of(dispatcher))
                 .build()
                 .start();
     }
@@ -90,8 +90,8 @@ class RemotingListenerTest {
         return new Socket(InetAddress.getLoopbackAddress(), server.getPort());
     }
 
-    private static byte[] request(boolean binary, int code, int opaque, Map<String, String> fields) {
-        return new RemotingFrame(binary, code, 0, 409, opaque, 0, "", fields, ByteString.EMPTY).encodeHead();
+    private static byte[] encodeRequest(boolean binary, int code, int opaque, Map<String, String> fields) {
+        return new RemotingFrame(binary, code, 0, 409, opaque, 0, "", fields, ByteString.EMPTY).encodePrefixAndHeader();
     }
 
     @ParameterizedTest
@@ -100,7 +100,7 @@ class RemotingListenerTest {
         try (Socket socket = connect()) {
             socket.setTcpNoDelay(true);
             OutputStream out = socket.getOutputStream();
-            for (byte each : request(binary, 105, 5, Map.of("topic", "t"))) {
+            for (byte each : encodeRequest(binary, 105, 5, Map.of("topic", "t"))) {
                 out.write(each);
                 out.flush();
             }
@@ -128,7 +128,7 @@ class RemotingListenerTest {
         trusting.init(null, new TrustManager[] {new TrustsAll()}, new SecureRandom());
         try (Socket socket =
                 trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.getPort())) {
-            socket.getOutputStream().write(request(false, 105, 7, Map.of("topic", "no")));
+            socket.getOutputStream().write(encodeRequest(false, 105, 7, Map.of("topic", "no")));
 
             RemotingFrame response = RemotingSocket.read(socket);
 
@@ -150,18 +150,18 @@ class RemotingListenerTest {
                             "",
                             Map.of(),
                             ByteString.copyFrom(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]))
-                    .encodeHead();
+                    .encodePrefixAndHeader();
             socket.getOutputStream().write(head);
             socket.getOutputStream().write(new byte[ClientListenerFactory.REQUEST_BYTES_MAX]);
-            socket.getOutputStream().write(request(true, 9999, 2, Map.of()));
+            socket.getOutputStream().write(encodeRequest(true, 9999, 2, Map.of()));
 
             RemotingFrame rejected = RemotingSocket.read(socket);
             RemotingFrame unknown = RemotingSocket.read(socket);
 
             assertThat(rejected.opaque()).isEqualTo(1);
-            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
+            assertThat(rejected.code()).isEqualTo(RemotingResponseCode.INVALID_REQUEST);
             assertThat(unknown.opaque()).isEqualTo(2);
-            assertThat(unknown.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
+            assertThat(unknown.code()).isEqualTo(RemotingResponseCode.UNKNOWN_REQUEST_CODE);
         }
     }
 
@@ -170,7 +170,7 @@ class RemotingListenerTest {
     void failedOffsetQueryGetsNoErrorResponse() throws Exception {
         Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");
         try (Socket socket = connect()) {
-            socket.getOutputStream().write(request(true, 14, 2, question));
+            socket.getOutputStream().write(encodeRequest(true, 14, 2, question));
             RemotingFrame response = RemotingSocket.read(socket);
 
             // The client misses the offset, and asks again later.
@@ -178,15 +178,16 @@ class RemotingListenerTest {
             assertThat(response.fields()).isEmpty();
 
             // Others would take that for 0.
-            int other = ClientLanguageCodes.number("DOTNET");
+            int other = ClientLanguageCodes.codeOf("DOTNET");
             socket.getOutputStream()
-                    .write(new RemotingFrame(true, 14, other, 409, 3, 0, "", question, ByteString.EMPTY).encodeHead());
-            assertReset(socket);
+                    .write(new RemotingFrame(true, 14, other, 409, 3, 0, "", question, ByteString.EMPTY)
+                            .encodePrefixAndHeader());
+            assertConnectionReset(socket);
         }
     }
 
     /** Clients up to 4.9.8 let their requests wait on after any other end. */
-    private static void assertReset(Socket socket) {
+    private static void assertConnectionReset(Socket socket) {
         assertThatThrownBy(() -> socket.getInputStream().read())
                 .isInstanceOf(SocketException.class)
                 .hasMessageContaining("reset");
@@ -197,7 +198,7 @@ class RemotingListenerTest {
         try (Socket socket = connect()) {
             socket.getOutputStream().write(new byte[] {0, 0, 0, 9, 0, 0, 0, 5, 'x', 'y', 'z', 'x', 'y'});
 
-            assertReset(socket);
+            assertConnectionReset(socket);
         }
     }
 
@@ -214,7 +215,7 @@ class RemotingListenerTest {
         RemotingFrame frame =
                 RemotingFrame.request(RemotingSocket.HEARTBEAT_CODE, 1, false, fields, ByteString.copyFromUtf8("text"));
 
-        RemotingRequest kept = new RemotingRequest(new RemotingConnection(clients, null, Optional.empty()), frame)
+        RemotingRequest kept = new RemotingRequest(new RemotingConnection(dispatcher, null, Optional.empty()), frame)
                 .detachedCopy(reason -> {});
 
         assertThat(kept.frame.body().isEmpty()).isTrue();
@@ -223,13 +224,13 @@ class RemotingListenerTest {
     }
 
     @Test
-    void nameServerSendsRequestsForBrokersToTheReplicas() throws Exception {
+    void nameServerRejectsBrokerRequestsAndRefersTheClientToTheBrokers() throws Exception {
         try (Socket socket = connect()) {
-            socket.getOutputStream().write(request(true, RemotingSocket.PULL_CODE, 1, Map.of()));
+            socket.getOutputStream().write(encodeRequest(true, RemotingSocket.PULL_CODE, 1, Map.of()));
 
             RemotingFrame response = RemotingSocket.read(socket);
 
-            assertThat(response.code()).isEqualTo(RemotingResponseCode.UNKNOWN_CODE);
+            assertThat(response.code()).isEqualTo(RemotingResponseCode.UNKNOWN_REQUEST_CODE);
             assertThat(response.remark()).contains("addresses of replicas");
         }
     }

@@ -47,7 +47,7 @@ public final class RemotingSocket implements AutoCloseable {
     /** A response, or a request of the server. */
     public record Received(int code, int opaque, String remark, Map<String, String> fields, ByteString body) {
 
-        public String text() {
+        public String bodyText() {
             return body.toStringUtf8();
         }
 
@@ -69,14 +69,19 @@ public final class RemotingSocket implements AutoCloseable {
 
     /** A message as a client decodes it. */
     public record Stored(
-            String topic, String body, Map<String, String> properties, int reconsumeTimes, long host, long position) {
+            String topic,
+            String body,
+            Map<String, String> properties,
+            int reconsumeTimes,
+            long host,
+            long commitLogOffset) {
 
-        public String offsetId() {
-            return String.format(Locale.ROOT, "%016X%016X", host, position);
+        public String offsetMessageId() {
+            return String.format(Locale.ROOT, "%016X%016X", host, commitLogOffset);
         }
 
         public String id() {
-            return properties.getOrDefault(RemotingProperties.ID, offsetId());
+            return properties.getOrDefault(RemotingProperties.UNIQUE_MESSAGE_ID, offsetMessageId());
         }
 
         private static Stored decode(ByteBuffer in) {
@@ -84,13 +89,18 @@ public final class RemotingSocket implements AutoCloseable {
             long host = in.getLong(64);
             int reconsumeTimes = in.getInt(72);
             in.position(84);
-            String body = text(in, in.getInt());
-            String topic = text(in, in.get() & 0xff);
+            String body = readString(in, in.getInt());
+            String topic = readString(in, in.get() & 0xff);
             return new Stored(
-                    topic, body, RemotingProperties.parse(text(in, in.getShort())), reconsumeTimes, host, position);
+                    topic,
+                    body,
+                    RemotingProperties.parse(readString(in, in.getShort())),
+                    reconsumeTimes,
+                    host,
+                    position);
         }
 
-        private static String text(ByteBuffer in, int length) {
+        private static String readString(ByteBuffer in, int length) {
             byte[] bytes = new byte[length];
             in.get(bytes);
             return new String(bytes, UTF_8);
@@ -121,7 +131,7 @@ public final class RemotingSocket implements AutoCloseable {
      *
      * @param more further names and values, alternating
      */
-    public static Map<String, String> sendFields(String topic, String... more) {
+    public static Map<String, String> sendRequestFields(String topic, String... more) {
         Map<String, String> fields = new TreeMap<>(Map.of("topic", topic, "producerGroup", "p"));
         for (int i = 0; i < more.length; i += 2) {
             fields.put(more[i], more[i + 1]);
@@ -130,7 +140,7 @@ public final class RemotingSocket implements AutoCloseable {
     }
 
     public static String properties(Map<String, String> properties) {
-        return RemotingProperties.text(properties);
+        return RemotingProperties.encode(properties);
     }
 
     /** The headers with which a name server relays a request whose signed bytes are the content. */
@@ -206,7 +216,8 @@ public final class RemotingSocket implements AutoCloseable {
     public void write(RemotingFrame... frames) throws IOException {
         ByteString bytes = ByteString.EMPTY;
         for (RemotingFrame frame : frames) {
-            bytes = bytes.concat(ByteString.copyFrom(frame.encodeHead())).concat(frame.body());
+            bytes = bytes.concat(ByteString.copyFrom(frame.encodePrefixAndHeader()))
+                    .concat(frame.body());
         }
         socket.getOutputStream().write(bytes.toByteArray());
     }

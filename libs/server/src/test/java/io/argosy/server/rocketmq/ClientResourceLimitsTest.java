@@ -51,7 +51,7 @@ final class ClientResourceLimitsTest {
     private static final int BODY_BYTES = 1 << 20;
     private static final int BUDGET_BYTES = 8 << 20;
 
-    private static final Metadata.Key<String> SMALL_ONLY_HEADER =
+    private static final Metadata.Key<String> SMALL_MESSAGES_ONLY_HEADER =
             Metadata.Key.of("kept-small", Metadata.ASCII_STRING_MARSHALLER);
 
     private final BlockingQueue<IncomingCall> calls = new LinkedBlockingQueue<>();
@@ -64,15 +64,15 @@ final class ClientResourceLimitsTest {
 
     private Server start() {
         try {
-            return TestListeners.startMessaging(limits, calls::add, this::stream);
+            return TestListeners.startMessaging(limits, calls::add, this::serveStream);
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private ServerCall.Listener<ByteString> stream(ServerCall<ByteString, ByteString> call, Metadata headers) {
-        if (headers.containsKey(SMALL_ONLY_HEADER)) {
-            ClientConnection.of(call).restrictStream();
+    private ServerCall.Listener<ByteString> serveStream(ServerCall<ByteString, ByteString> call, Metadata headers) {
+        if (headers.containsKey(SMALL_MESSAGES_ONLY_HEADER)) {
+            ClientConnection.of(call).limitUnauthenticatedStream();
         }
         call.request(10);
         return new ServerCall.Listener<>() {
@@ -95,7 +95,7 @@ final class ClientResourceLimitsTest {
         return stream;
     }
 
-    private static TelemetryCommand command(int bytes) {
+    private static TelemetryCommand commandOfSize(int bytes) {
         return TelemetryCommand.newBuilder()
                 .setStatus(io.argosy.proto.v2.Status.newBuilder().setMessage("m".repeat(bytes)))
                 .build();
@@ -107,10 +107,10 @@ final class ClientResourceLimitsTest {
         limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
-        stream.sendMessage(command(10));
+        stream.sendMessage(commandOfSize(10));
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
-        stream.sendMessage(command(BODY_BYTES));
-        stream.sendMessage(command(20));
+        stream.sendMessage(commandOfSize(BODY_BYTES));
+        stream.sendMessage(commandOfSize(20));
         // The server processes the frames of one connection in order.
         respondToNext(send(channel, 10, 60));
         assertThat(streamedSizes).isEmpty();
@@ -128,9 +128,9 @@ final class ClientResourceLimitsTest {
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         // Calls that wait for their connection start in any order.
-        stream.sendMessage(command(10));
+        stream.sendMessage(commandOfSize(10));
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
-        stream.sendMessage(command(BODY_BYTES));
+        stream.sendMessage(commandOfSize(BODY_BYTES));
         respondToNext(send(channel, 10, 60));
 
         stream.cancel("leaves", null);
@@ -143,12 +143,12 @@ final class ClientResourceLimitsTest {
     @Test
     void sizeLimitedStreamIsClosedByALargeMessage() throws Exception {
         Metadata small = new Metadata();
-        small.put(SMALL_ONLY_HEADER, "yes");
+        small.put(SMALL_MESSAGES_ONLY_HEADER, "yes");
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel(), small);
-        stream.sendMessage(command(60_000));
+        stream.sendMessage(commandOfSize(60_000));
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(60_000);
 
-        stream.sendMessage(command(BODY_BYTES));
+        stream.sendMessage(commandOfSize(BODY_BYTES));
 
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
         assertThat(limits.requestBudget().usedBytes()).isZero();
@@ -236,15 +236,15 @@ final class ClientResourceLimitsTest {
     void responsesHoldMemoryUntilTheClientReadsThem() throws Exception {
         SlowClient slow = new SlowClient();
         CompletableFuture<Void> read = new CompletableFuture<>();
-        slow.answeredCall.onRead(() -> read.complete(null));
+        slow.answeredCall.onResponseRead(() -> read.complete(null));
 
-        assertThat(limits.responses().usedBytes()).isGreaterThan(10L * BODY_BYTES);
+        assertThat(limits.responseBudget().usedBytes()).isGreaterThan(10L * BODY_BYTES);
         assertThat(limits.requestBudget().usedBytes()).isZero();
         assertThat(read).isNotDone();
         slow.call.request(10);
         read.get(60, TimeUnit.SECONDS);
         assertThat(slow.finalStatus.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
-        assertThat(limits.responses().usedBytes()).isZero();
+        assertThat(limits.responseBudget().usedBytes()).isZero();
     }
 
     @Test
@@ -253,7 +253,7 @@ final class ClientResourceLimitsTest {
 
         slow.answeredCall.resetStream();
 
-        await().until(() -> limits.responses().usedBytes() == 0);
+        await().until(() -> limits.responseBudget().usedBytes() == 0);
         slow.call.request(10);
         assertThat(slow.finalStatus.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
         slow.answeredCall.resetStream();
@@ -301,8 +301,8 @@ final class ClientResourceLimitsTest {
         respondToNext(send(first, 10, 60));
 
         for (NettyChannelBuilder builder : List.of(
-                builder().usePlaintext(),
-                builder()
+                channelBuilder().usePlaintext(),
+                channelBuilder()
                         .sslContext(GrpcSslContexts.forClient()
                                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                                 .build()))) {
@@ -320,11 +320,11 @@ final class ClientResourceLimitsTest {
         }
 
         first.shutdownNow();
-        await().until(() -> value("argosy.client.connections") == 0);
+        await().until(() -> gaugeValue("argosy.client.connections") == 0);
         respondToNext(send(channel(), 10, 60));
     }
 
-    private double value(String gauge) {
+    private double gaugeValue(String gauge) {
         List<Double> values = new ArrayList<>();
         limits.registerGauges((name, description, value) -> {
             if (name.equals(gauge)) {
@@ -338,12 +338,12 @@ final class ClientResourceLimitsTest {
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
-    private NettyChannelBuilder builder() {
+    private NettyChannelBuilder channelBuilder() {
         return NettyChannelBuilder.forAddress("127.0.0.1", server.getPort());
     }
 
     private ManagedChannel channel() {
-        ManagedChannel channel = builder().usePlaintext().build();
+        ManagedChannel channel = channelBuilder().usePlaintext().build();
         channels.add(channel);
         return channel;
     }

@@ -68,7 +68,7 @@ final class LateRequestsTest {
         client.writePaddedData(padded, message(10), 200);
         client.writePaddedData(onlyPadding, new byte[0], 200);
         client.writeData(empty, Connection.END_OF_STREAM, new byte[0]);
-        client.headers(trailed, Connection.END_OF_STREAM, "1S");
+        client.writeHeaders(trailed, Connection.END_OF_STREAM, "1S");
 
         client.assertCallsAreAnswered();
     }
@@ -92,7 +92,7 @@ final class LateRequestsTest {
         for (int i = 0; i < MANY_CALLS; i++) {
             int large = client.openStream("400m");
             client.writeData(large, 0, messagePrefix(1 << 20));
-            client.awaitEndOf(large);
+            client.awaitEndOfStream(large);
             client.writeData(large, 0, new byte[FRAME_BYTES]);
         }
 
@@ -135,7 +135,7 @@ final class LateRequestsTest {
         final Socket socket;
         private final DataInputStream in;
         private final DataOutputStream out;
-        private int lastStream = -1;
+        private int lastStreamId = -1;
 
         /** The connection's remaining flow-control window. */
         long windowBytes = 65_535;
@@ -147,28 +147,28 @@ final class LateRequestsTest {
             in = new DataInputStream(socket.getInputStream());
             out = new DataOutputStream(socket.getOutputStream());
             out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            frame(SETTINGS, 0, 0, new byte[0]);
+            writeFrame(SETTINGS, 0, 0, new byte[0]);
         }
 
         int openStream(String timeout) throws IOException {
-            lastStream += 2;
-            headers(lastStream, 0, timeout);
-            return lastStream;
+            lastStreamId += 2;
+            writeHeaders(lastStreamId, 0, timeout);
+            return lastStreamId;
         }
 
         int openStreamThatEndsEarly() throws IOException {
             int stream = openStream("1m");
-            awaitEndOf(stream);
+            awaitEndOfStream(stream);
             return stream;
         }
 
         void assertCallsAreAnswered() throws IOException {
             int next = openStream("20S");
             writeData(next, END_OF_STREAM, message(0));
-            assertThat(awaitEndOf(next)).as("how the next call ended").isEqualTo(HEADERS);
+            assertThat(awaitEndOfStream(next)).as("how the next call ended").isEqualTo(HEADERS);
         }
 
-        void headers(int stream, int flags, String timeout) throws IOException {
+        void writeHeaders(int stream, int flags, String timeout) throws IOException {
             ByteArrayOutputStream block = new ByteArrayOutputStream();
             String[] fields = {
                 ":method", "POST",
@@ -187,12 +187,12 @@ final class LateRequestsTest {
                 block.write(fields[i].length());
                 block.writeBytes(fields[i].getBytes(StandardCharsets.US_ASCII));
             }
-            frame(HEADERS, END_OF_HEADERS | flags, stream, block.toByteArray());
+            writeFrame(HEADERS, END_OF_HEADERS | flags, stream, block.toByteArray());
         }
 
         void writeData(int stream, int flags, byte[] payload) throws IOException {
             windowBytes -= payload.length;
-            frame(DATA, flags, stream, payload);
+            writeFrame(DATA, flags, stream, payload);
         }
 
         void writePaddedData(int stream, byte[] data, int paddingBytes) throws IOException {
@@ -203,7 +203,7 @@ final class LateRequestsTest {
         }
 
         /** @return the type of the frame that ended it */
-        int awaitEndOf(int wanted) throws IOException {
+        int awaitEndOfStream(int wanted) throws IOException {
             while (true) {
                 int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
                 int type = in.readUnsignedByte();
@@ -214,9 +214,9 @@ final class LateRequestsTest {
                     throw new AssertionError("the server ends the connection: "
                             + new String(payload, 8, payload.length - 8, StandardCharsets.US_ASCII));
                 } else if (type == SETTINGS && (flags & 1) == 0) {
-                    frame(SETTINGS, 1, 0, new byte[0]);
+                    writeFrame(SETTINGS, 1, 0, new byte[0]);
                 } else if (type == PING && (flags & 1) == 0) {
-                    frame(PING, 1, 0, payload);
+                    writeFrame(PING, 1, 0, payload);
                 } else if (type == WINDOW_UPDATE && stream == 0) {
                     windowBytes += new DataInputStream(new ByteArrayInputStream(payload)).readInt();
                 } else if (stream == wanted
@@ -227,7 +227,7 @@ final class LateRequestsTest {
             }
         }
 
-        private void frame(int type, int flags, int stream, byte[] payload) throws IOException {
+        private void writeFrame(int type, int flags, int stream, byte[] payload) throws IOException {
             ByteArrayOutputStream frame = new ByteArrayOutputStream(9 + payload.length);
             DataOutputStream fields = new DataOutputStream(frame);
             fields.writeByte(payload.length >> 16);

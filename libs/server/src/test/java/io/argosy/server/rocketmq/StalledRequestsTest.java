@@ -150,7 +150,7 @@ final class StalledRequestsTest {
 
     @Test
     void openStreamsAreLimitedForACallerThatReadsNoResponses() throws Exception {
-        int streamsMax = RESPONSE_BUDGET_BYTES / UnreadResponseCounter.STREAM_BYTES;
+        int streamsMax = RESPONSE_BUDGET_BYTES / UnreadResponseCounter.MEMORY_PER_STREAM_BYTES;
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < streamsMax + STREAMS; i++) {
                 stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", "tenant"), Integer.MAX_VALUE);

@@ -50,12 +50,12 @@ import org.junit.jupiter.api.Test;
 
 final class TelemetryStreamHandlerTest {
 
-    private static final Settings PRODUCER = Settings.newBuilder()
+    private static final Settings PRODUCER_SETTINGS = Settings.newBuilder()
             .setClientType(ClientType.PRODUCER)
             .setPublishing(
                     Publishing.newBuilder().addTopics(Resource.newBuilder().setName("t")))
             .build();
-    private static final Settings CONSUMER = Settings.newBuilder()
+    private static final Settings CONSUMER_SETTINGS = Settings.newBuilder()
             .setClientType(ClientType.PUSH_CONSUMER)
             .setSubscription(
                     Subscription.newBuilder().setGroup(Resource.newBuilder().setName("g")))
@@ -121,7 +121,7 @@ final class TelemetryStreamHandlerTest {
         }
 
         @Override
-        public Optional<io.argosy.proto.v2.Status> problem(
+        public Optional<io.argosy.proto.v2.Status> authorizationError(
                 ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
             lastConnection = new WeakReference<>(connection);
             return rejectedUsers.contains(headers.authorization()) || rejectedClaims.contains(claim)
@@ -130,13 +130,13 @@ final class TelemetryStreamHandlerTest {
         }
 
         @Override
-        public Optional<io.argosy.proto.v2.Status> routeProblem(
+        public Optional<io.argosy.proto.v2.Status> routeAuthorizationError(
                 ClientHeaders headers, ClientConnection connection, String topic) {
             return Optional.empty();
         }
 
         @Override
-        public Optional<io.argosy.proto.v2.Status> connectionProblem(
+        public Optional<io.argosy.proto.v2.Status> connectionAuthorizationError(
                 ClientHeaders headers, ClientConnection connection) {
             return Optional.empty();
         }
@@ -204,7 +204,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void pendingTimersDoNotKeepAClosedConnectionInMemory() {
-        new TestStream("c1").send(PRODUCER).awaitResponse(0);
+        new TestStream("c1").send(PRODUCER_SETTINGS).awaitResponse(0);
         assertThat(authorizer.lastConnection.get()).isNotNull();
 
         channel.shutdownNow();
@@ -217,12 +217,12 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void producerReceivesPublishingSettings() {
-        TelemetryCommand response = new TestStream("c1").send(PRODUCER).awaitResponse(0);
+        TelemetryCommand response = new TestStream("c1").send(PRODUCER_SETTINGS).awaitResponse(0);
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
         Settings settings = response.getSettings();
         assertThat(settings.getPublishing().getTopicsList())
-                .isEqualTo(PRODUCER.getPublishing().getTopicsList());
+                .isEqualTo(PRODUCER_SETTINGS.getPublishing().getTopicsList());
         assertThat(settings.getPublishing().getMaxBodySize()).isEqualTo(4 << 20);
         assertThat(settings.getPublishing().getValidateMessageType()).isTrue();
         assertThat(settings.getBackoffPolicy().getMaxAttempts()).isEqualTo(3);
@@ -237,7 +237,8 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void consumerReceivesSubscriptionSettings() {
-        Settings settings = new TestStream("c1").send(CONSUMER).awaitResponse(0).getSettings();
+        Settings settings =
+                new TestStream("c1").send(CONSUMER_SETTINGS).awaitResponse(0).getSettings();
 
         assertThat(settings.getSubscription().getFifo()).isFalse();
         assertThat(settings.getSubscription().getReceiveBatchSize()).isEqualTo(129);
@@ -251,7 +252,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void clientsInOtherLanguagesKeepTheSmallBatchSize() {
         Settings settings = new TestStream(channel, "c1", "", "CPP")
-                .send(CONSUMER)
+                .send(CONSUMER_SETTINGS)
                 .awaitResponse(0)
                 .getSettings();
 
@@ -262,8 +263,8 @@ final class TelemetryStreamHandlerTest {
     void nodeJsClientGetsExponentialBackoff() {
         Metadata node = new Metadata();
         node.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), "grpc-node-js/1.9");
-        ClientSettingsNegotiator.Outcome outcome =
-                new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT).negotiate(CONSUMER, ClientHeaders.of(node));
+        ClientSettingsNegotiator.Outcome outcome = new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT)
+                .negotiate(CONSUMER_SETTINGS, ClientHeaders.of(node));
 
         assertThat(outcome)
                 .isInstanceOfSatisfying(
@@ -276,8 +277,8 @@ final class TelemetryStreamHandlerTest {
     /** The client waits for its settings only after it has the routes of all topics. */
     @Test
     void settingsAreResentToANodeJsClientWithSeveralTopics() {
-        Settings several = CONSUMER.toBuilder()
-                .setSubscription(CONSUMER.getSubscription().toBuilder()
+        Settings several = CONSUMER_SETTINGS.toBuilder()
+                .setSubscription(CONSUMER_SETTINGS.getSubscription().toBuilder()
                         .addSubscriptions(subscription("a"))
                         .addSubscriptions(subscription("b")))
                 .build();
@@ -287,7 +288,7 @@ final class TelemetryStreamHandlerTest {
                 .build();
         try {
             new TestStream("java").send(several).awaitResponse(0);
-            new TestStream(node, "node-of-one-topic").send(CONSUMER).awaitResponse(0);
+            new TestStream(node, "node-of-one-topic").send(CONSUMER_SETTINGS).awaitResponse(0);
             assertThat(delayedTasks).isEmpty();
 
             TestStream stream = new TestStream(node, "node").send(several);
@@ -310,7 +311,10 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void everySettingsCommandIsAnswered() {
-        TestStream stream = new TestStream("c1").send(PRODUCER).send(PRODUCER).send(PRODUCER);
+        TestStream stream = new TestStream("c1")
+                .send(PRODUCER_SETTINGS)
+                .send(PRODUCER_SETTINGS)
+                .send(PRODUCER_SETTINGS);
 
         assertThat(stream.awaitResponse(2).hasSettings()).isTrue();
     }
@@ -318,9 +322,9 @@ final class TelemetryStreamHandlerTest {
     /** Node.js reopens a closed stream after a second, so two streams that close each other would never stop. */
     @Test
     void commandsGoToTheNewestOfAClientsOpenStreams() {
-        TestStream older = new TestStream("c1").negotiate(PRODUCER);
-        TestStream newer = new TestStream("c1").negotiate(PRODUCER);
-        assertThat(streams.size()).isEqualTo(1);
+        TestStream older = new TestStream("c1").negotiate(PRODUCER_SETTINGS);
+        TestStream newer = new TestStream("c1").negotiate(PRODUCER_SETTINGS);
+        assertThat(streams.registeredClientCount()).isEqualTo(1);
 
         assertThat(offerCommand("c1", COMMAND)).isTrue();
         assertThat(newer.awaitResponse(1)).isEqualTo(COMMAND);
@@ -334,10 +338,10 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void oldestStreamIsClosedAtThePerClientLimit() {
-        TestStream oldest = new TestStream("c1").negotiate(PRODUCER);
+        TestStream oldest = new TestStream("c1").negotiate(PRODUCER_SETTINGS);
 
         for (int i = 0; i < 8; i++) {
-            new TestStream("c1").send(PRODUCER).awaitResponse(0);
+            new TestStream("c1").send(PRODUCER_SETTINGS).awaitResponse(0);
         }
 
         assertThat(oldest.finalStatus.join().isOk()).isTrue();
@@ -345,17 +349,17 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void halfCloseEndsTheStream() {
-        TestStream stream = new TestStream("c1").negotiate(PRODUCER);
+        TestStream stream = new TestStream("c1").negotiate(PRODUCER_SETTINGS);
 
         stream.call.halfClose();
 
         assertThat(stream.finalStatus.join().isOk()).isTrue();
-        await().until(() -> streams.size() == 0);
+        await().until(() -> streams.registeredClientCount() == 0);
     }
 
     @Test
     void commandsReachTheClient() {
-        TestStream stream = new TestStream("c1").negotiate(PRODUCER);
+        TestStream stream = new TestStream("c1").negotiate(PRODUCER_SETTINGS);
 
         assertThat(offerCommand("c1", COMMAND)).isTrue();
         assertThat(offerCommand("c2", COMMAND)).isFalse();
@@ -365,11 +369,11 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void illegalNamesAreRejectedWithTheirCode() {
-        Settings badTopic = PRODUCER.toBuilder()
+        Settings badTopic = PRODUCER_SETTINGS.toBuilder()
                 .setPublishing(
                         Publishing.newBuilder().addTopics(Resource.newBuilder().setName("a/b")))
                 .build();
-        Settings badGroup = CONSUMER.toBuilder()
+        Settings badGroup = CONSUMER_SETTINGS.toBuilder()
                 .setSubscription(
                         Subscription.newBuilder().setGroup(Resource.newBuilder().setName(" ")))
                 .build();
@@ -379,7 +383,7 @@ final class TelemetryStreamHandlerTest {
         assertRejected(new TestStream(""), Code.CLIENT_ID_REQUIRED);
         assertRejected(
                 new TestStream("c3")
-                        .send(CONSUMER.toBuilder()
+                        .send(CONSUMER_SETTINGS.toBuilder()
                                 .setClientType(ClientType.LITE_PUSH_CONSUMER)
                                 .build()),
                 Code.UNRECOGNIZED_CLIENT_TYPE);
@@ -402,14 +406,14 @@ final class TelemetryStreamHandlerTest {
     }
 
     private static Settings consumerSettings(int topics, String expression) {
-        Subscription.Builder subscription = CONSUMER.getSubscription().toBuilder();
+        Subscription.Builder subscription = CONSUMER_SETTINGS.getSubscription().toBuilder();
         for (int i = 0; i < topics; i++) {
             subscription
                     .addSubscriptionsBuilder()
                     .setTopic(Resource.newBuilder().setName("t" + i))
                     .setExpression(FilterExpression.newBuilder().setExpression(expression));
         }
-        return CONSUMER.toBuilder().setSubscription(subscription).build();
+        return CONSUMER_SETTINGS.toBuilder().setSubscription(subscription).build();
     }
 
     private static void assertRejected(TestStream stream, Code code) {
@@ -429,7 +433,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void streamClosesIfNamespacesChangeDuringSettingsNegotiation() {
         nextNamespaces = Namespaces.of(List.of("shop"));
-        Settings inShop = PRODUCER.toBuilder()
+        Settings inShop = PRODUCER_SETTINGS.toBuilder()
                 .setPublishing(Publishing.newBuilder()
                         .addTopics(Resource.newBuilder()
                                 .setResourceNamespace("shop")
@@ -460,7 +464,7 @@ final class TelemetryStreamHandlerTest {
         ByteBudget memory = limits.sessionBudget();
         TestStream first = openStreamAs("tenant").negotiate(consumerSettings(4_000, "*"));
         assertThat(memory.usedBytes()).isGreaterThan(4_000 * 64);
-        memory.forUser("tenant").forceReserve(memory.max() / 2);
+        memory.forUser("tenant").forceReserve(memory.capacityBytes() / 2);
 
         Status rejection = openStreamAs("tenant")
                 .send(consumerSettings(4_000, "*"))
@@ -472,19 +476,19 @@ final class TelemetryStreamHandlerTest {
         assertThat(rejection.getDescription()).contains("session memory");
         assertThat(shop.awaitResponse(0).hasSettings()).isTrue();
         channel.shutdownNow();
-        await().until(() -> memory.usedBytes() == memory.max() / 2);
+        await().until(() -> memory.usedBytes() == memory.capacityBytes() / 2);
     }
 
     @Test
     void sameClientIdUnderTwoUsersIdentifiesTwoClients() {
-        TestStream shop = openStreamAs("shop").negotiate(PRODUCER);
+        TestStream shop = openStreamAs("shop").negotiate(PRODUCER_SETTINGS);
         List<TestStream> others = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            others.add(openStreamAs("neighbour").send(PRODUCER));
+            others.add(openStreamAs("neighbour").send(PRODUCER_SETTINGS));
             others.get(i).awaitResponse(0);
         }
 
-        assertThat(streams.size()).isEqualTo(2);
+        assertThat(streams.registeredClientCount()).isEqualTo(2);
         assertThat(offerCommand(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
         assertThat(shop.awaitResponse(1)).isEqualTo(COMMAND);
         assertThat(shop.finalStatus).isNotDone();
@@ -494,7 +498,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void streamRegistersOnItsFirstSettingsAndTimesOutWithoutThem() {
-        TestStream known = openStreamAs("shop").negotiate(PRODUCER);
+        TestStream known = openStreamAs("shop").negotiate(PRODUCER_SETTINGS);
         List<TestStream> silent =
                 IntStream.range(0, 10).mapToObj(i -> openStreamAs("shop")).toList();
         await().until(() -> longDelayedTasks.size() == 11);
@@ -510,7 +514,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void commandIsSentOnlyToAnAuthorizedClient() {
         ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.forPublishing("secrets");
-        TestStream producer = openStreamAs("shop").negotiate(PRODUCER);
+        TestStream producer = openStreamAs("shop").negotiate(PRODUCER_SETTINGS);
         String client = ClientKey.of("shop", "c1");
 
         authorizer.rejectedClaims.add(needs);
@@ -529,12 +533,12 @@ final class TelemetryStreamHandlerTest {
     @Test
     void unauthorizedClientGetsSettingsButNoCommands() {
         authorizer.rejectedUsers.add("shop");
-        TestStream producer = openStreamAs("shop").send(PRODUCER);
-        TestStream python = new TestStream(channel, "p1", "shop", "PYTHON").send(CONSUMER);
+        TestStream producer = openStreamAs("shop").send(PRODUCER_SETTINGS);
+        TestStream python = new TestStream(channel, "p1", "shop", "PYTHON").send(CONSUMER_SETTINGS);
 
         assertThat(producer.awaitResponse(0).hasSettings()).isTrue();
         assertThat(python.awaitResponse(0).hasSettings()).isTrue();
-        assertThat(streams.size()).isZero();
+        assertThat(streams.registeredClientCount()).isZero();
         assertThat(producer.finalStatus).isNotDone();
         longDelayedTasks.forEach(Runnable::run);
         assertThat(producer.finalStatus.join().isOk()).isTrue();
@@ -545,7 +549,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void rejectedPushConsumerGetsTheReasonWithItsNextRoute() {
         authorizer.rejectedUsers.add("shop");
-        TestStream consumer = openStreamAs("shop").send(CONSUMER);
+        TestStream consumer = openStreamAs("shop").send(CONSUMER_SETTINGS);
 
         assertThat(consumer.finalStatus.join().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
         assertThat(consumer.finalStatus.join().getDescription()).isEqualTo("FORBIDDEN: no right to g");
@@ -568,7 +572,7 @@ final class TelemetryStreamHandlerTest {
                 .build();
         try {
             authorizer.rejectedUsers.add("shop");
-            TestStream consumer = new TestStream(node, "n1", "shop", "HTTP").send(CONSUMER);
+            TestStream consumer = new TestStream(node, "n1", "shop", "HTTP").send(CONSUMER_SETTINGS);
 
             assertThat(consumer.awaitResponse(0).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
             assertThat(consumer.awaitResponse(0).hasSettings()).isFalse();
@@ -586,11 +590,11 @@ final class TelemetryStreamHandlerTest {
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "c1");
         streams.onTermination(ClientHeaders.of(headers));
 
-        TestStream late = new TestStream("c1").send(PRODUCER);
+        TestStream late = new TestStream("c1").send(PRODUCER_SETTINGS);
 
         assertThat(late.awaitResponse(0).hasSettings()).isTrue();
         assertThat(late.finalStatus.join().isOk()).isTrue();
-        TestStream next = new TestStream("c1").send(PRODUCER);
+        TestStream next = new TestStream("c1").send(PRODUCER_SETTINGS);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
         assertThat(next.finalStatus).isNotDone();
     }

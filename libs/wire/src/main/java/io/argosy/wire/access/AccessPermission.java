@@ -12,9 +12,9 @@ import java.util.stream.Stream;
  * prefix covers many topics or consumer groups at once.
  *
  * @param name the resource name or name prefix; empty for the cluster
- * @param prefix whether {@code name} is a prefix
+ * @param isPrefixMatch whether {@code name} is a prefix
  */
-public record AccessPermission(Action action, Resource resource, String name, boolean prefix) {
+public record AccessPermission(Action action, Resource resource, String name, boolean isPrefixMatch) {
 
     public enum Action {
         PUBLISH(GrantedAction.GRANTED_ACTION_PUBLISH),
@@ -107,8 +107,9 @@ public record AccessPermission(Action action, Resource resource, String name, bo
         boolean prefix = name.endsWith("*");
         String begin = prefix ? name.substring(0, name.length() - 1) : name;
         if (!begin.isEmpty() || !prefix) {
-            Optional<String> problem =
-                    resource == Resource.TOPIC ? ResourceNames.topicProblem(begin) : ResourceNames.groupProblem(begin);
+            Optional<String> problem = resource == Resource.TOPIC
+                    ? ResourceNames.topicNameError(begin)
+                    : ResourceNames.groupNameError(begin);
             if (problem.isPresent()) {
                 throw new IllegalArgumentException("'" + text + "': " + problem.get());
             }
@@ -124,14 +125,14 @@ public record AccessPermission(Action action, Resource resource, String name, bo
     boolean implies(AccessPermission wanted) {
         return action.includes(wanted.action)
                 && resource == wanted.resource
-                && (prefix ? wanted.name.startsWith(name) : wanted.name.equals(name));
+                && (isPrefixMatch ? wanted.name.startsWith(name) : wanted.name.equals(name));
     }
 
     /** Returns the resource in the format that {@link #parse} accepts. */
     public String resourceText() {
         return resource == Resource.CLUSTER
                 ? lowerCase(resource)
-                : lowerCase(resource) + ':' + name + (prefix ? "*" : "");
+                : lowerCase(resource) + ':' + name + (isPrefixMatch ? "*" : "");
     }
 
     /**
@@ -140,12 +141,12 @@ public record AccessPermission(Action action, Resource resource, String name, bo
      */
     Optional<AccessPermission> managePermission() {
         return action == Action.DESCRIBE
-                ? Optional.of(new AccessPermission(Action.MANAGE, resource, name, prefix))
+                ? Optional.of(new AccessPermission(Action.MANAGE, resource, name, isPrefixMatch))
                 : Optional.empty();
     }
 
     /** Returns the shell-quoted arguments with which {@code argosy acl grant USER} grants this permission. */
-    public String toArguments() {
+    public String toCliArguments() {
         return lowerCase(action) + ' ' + ShellQuoting.quote(resourceText());
     }
 

@@ -25,7 +25,7 @@ public final class AccessTable {
             new AccessTable(AccessMode.ACCESS_MODE_OFF, Map.of(), new PermissionSet(), true, false, user -> {});
 
     /** The wildcard user name, whose grants apply to every user. */
-    public static final String EVERYONE = "*";
+    public static final String WILDCARD_USER = "*";
 
     private final AccessMode mode;
     private final Map<String, Account> accounts;
@@ -33,14 +33,14 @@ public final class AccessTable {
     private final boolean canVerifySignatures;
     private final boolean signaturesExpire;
     private final SignatureCache signatureCache = new SignatureCache();
-    private final Consumer<String> oldSecretListener;
+    private final Consumer<String> oldSecretUseListener;
 
     private record Account(
             boolean superuser,
             boolean disabled,
             boolean remotingAdmin,
             List<byte[]> secrets,
-            long certificatesSinceMillis,
+            long certificatesRevokedBeforeMillis,
             PermissionSet permissions) {}
 
     /** The permissions granted to one user. Prefix permissions are rare, so they are searched linearly. */
@@ -49,14 +49,14 @@ public final class AccessTable {
         private final List<AccessPermission> prefixGrants = new ArrayList<>();
 
         void add(AccessPermission permission) {
-            if (permission.prefix()) {
+            if (permission.isPrefixMatch()) {
                 prefixGrants.add(permission);
             } else {
                 exactGrants.add(permission);
             }
         }
 
-        Optional<AccessPermission> findCovering(AccessPermission wanted) {
+        Optional<AccessPermission> findCoveringGrant(AccessPermission wanted) {
             if (exactGrants.contains(wanted)) {
                 return Optional.of(wanted);
             }
@@ -74,13 +74,13 @@ public final class AccessTable {
             PermissionSet wildcardPermissions,
             boolean canVerifySignatures,
             boolean signaturesExpire,
-            Consumer<String> oldSecretListener) {
+            Consumer<String> oldSecretUseListener) {
         this.mode = mode;
         this.accounts = accounts;
         this.wildcardPermissions = wildcardPermissions;
         this.canVerifySignatures = canVerifySignatures;
         this.signaturesExpire = signaturesExpire;
-        this.oldSecretListener = oldSecretListener;
+        this.oldSecretUseListener = oldSecretUseListener;
     }
 
     /**
@@ -127,7 +127,7 @@ public final class AccessTable {
         }
         PermissionSet everyone = new PermissionSet();
         for (Grant grant : settings.getGrantsList()) {
-            Optional<PermissionSet> holder = grant.getUser().equals(EVERYONE)
+            Optional<PermissionSet> holder = grant.getUser().equals(WILDCARD_USER)
                     ? Optional.of(everyone)
                     : Optional.ofNullable(accounts.get(grant.getUser())).map(Account::permissions);
             toPermission(grant).ifPresent(permission -> holder.ifPresent(granted -> granted.add(permission)));
@@ -154,7 +154,7 @@ public final class AccessTable {
     }
 
     /** An access mode that only a newer Argosy version knows is treated like {@code ON}. */
-    public boolean isOff() {
+    public boolean isAccessControlOff() {
         return mode == AccessMode.ACCESS_MODE_OFF;
     }
 
@@ -230,7 +230,7 @@ public final class AccessTable {
             return identifyByCertificate(client.certificateUser(), client.certIssuedMillis());
         }
         return key.isAuthenticated() && dateCounts
-                ? SignatureDateValidator.problem(client.dateTime(), client.arrivalMillis(), inUtc)
+                ? SignatureDateValidator.validationError(client.dateTime(), client.arrivalMillis(), inUtc)
                         .map(AuthenticationResult::invalid)
                         .orElse(key)
                 : key;
@@ -245,7 +245,7 @@ public final class AccessTable {
         if (account.disabled) {
             return AuthenticationResult.invalid("user '" + user + "' is disabled");
         }
-        return sinceMillis < account.certificatesSinceMillis
+        return sinceMillis < account.certificatesRevokedBeforeMillis
                 ? AuthenticationResult.invalid(
                         "its certificate was revoked: it needs a newer one for user '" + user + "'")
                 : AuthenticationResult.of(user);
@@ -281,7 +281,7 @@ public final class AccessTable {
             // mark as part of the secret, and applications may include it when they sign.
             if (isBy.test(secret) || isBy.test(TextFileDecoder.toggleBom(secret))) {
                 if (i < account.secrets.size() - 1) {
-                    oldSecretListener.accept(user);
+                    oldSecretUseListener.accept(user);
                 }
                 return true;
             }
@@ -321,10 +321,10 @@ public final class AccessTable {
     /**
      * Describes the grant that gives the user the permission. Returns empty if the user lacks the permission.
      *
-     * @param user a user name, or {@link #EVERYONE} to check only the wildcard grants
+     * @param user a user name, or {@link #WILDCARD_USER} to check only the wildcard grants
      */
     public Optional<String> explainGrant(String user, AccessPermission wanted) {
-        if (user.equals(EVERYONE)) {
+        if (user.equals(WILDCARD_USER)) {
             return explainWildcardGrant(wanted);
         }
         Account account = accounts.get(user);
@@ -335,12 +335,12 @@ public final class AccessTable {
             return Optional.of(user + " is a superuser");
         }
         return account.permissions
-                .findCovering(wanted)
+                .findCoveringGrant(wanted)
                 .map(permission -> user + ' ' + permission)
                 .or(() -> explainWildcardGrant(wanted));
     }
 
     private Optional<String> explainWildcardGrant(AccessPermission wanted) {
-        return wildcardPermissions.findCovering(wanted).map(permission -> EVERYONE + " " + permission);
+        return wildcardPermissions.findCoveringGrant(wanted).map(permission -> WILDCARD_USER + " " + permission);
     }
 }

@@ -4,9 +4,9 @@ package io.argosy.wire.access;
  * The result of authenticating a client.
  *
  * @param user the user name, or empty if authentication failed
- * @param problem the human-readable reason why authentication failed
+ * @param failureReason the human-readable reason why authentication failed
  */
-public record AuthenticationResult(String user, String problem) {
+public record AuthenticationResult(String user, String failureReason) {
 
     public static final AuthenticationResult NONE = new AuthenticationResult("", "it sends no access key");
 
@@ -22,29 +22,30 @@ public record AuthenticationResult(String user, String problem) {
      * Turns this failed authentication into a denial of all access. It is used when clients from other machines must
      * authenticate, which can be required even while access control is off.
      */
-    public AuthenticationResult denyRemote() {
+    public AuthenticationResult withRemoteAccessDenied() {
         boolean lacksUser = equals(NONE) || isUnknownKey();
-        return invalid(
-                REJECTION_TEXT + problem + (lacksUser ? "; an operator creates users with 'argosy user create'" : ""));
+        return invalid(REJECTION_TEXT
+                + failureReason
+                + (lacksUser ? "; an operator creates users with 'argosy user create'" : ""));
     }
 
     /**
      * Returns whether the client was denied because it connects from another machine without authenticating
-     * ({@link #denyRemote}). This is recognized by the prefix of the problem text.
+     * ({@link #withRemoteAccessDenied}). This is recognized by the prefix of the problem text.
      */
-    public boolean isRemoteDenied() {
-        return problem.startsWith(REJECTION_TEXT);
+    public boolean isRemoteAccessDenied() {
+        return failureReason.startsWith(REJECTION_TEXT);
     }
 
     /**
-     * Returns the error text for a client that {@link #denyRemote} has denied. The problem text itself is the same for
+     * Returns the error text for a client that {@link #withRemoteAccessDenied} has denied. The problem text itself is the same for
      * all values of {@code client.openTo}, because replicas of older versions must recognize it.
      */
     public String denialText(boolean onlyRemoteClients) {
         return onlyRemoteClients
-                ? problem
+                ? failureReason
                 : "this port needs a user from all clients (client.openTo): "
-                        + problem.substring(REJECTION_TEXT.length());
+                        + failureReason.substring(REJECTION_TEXT.length());
     }
 
     static AuthenticationResult of(String user) {
@@ -70,7 +71,7 @@ public record AuthenticationResult(String user, String problem) {
      * because that text is all that other servers and tools receive of this result.
      */
     public boolean isUnknownKey() {
-        return problem.startsWith(UNKNOWN_KEY_PREFIX) && problem.endsWith(UNKNOWN_KEY_SUFFIX);
+        return failureReason.startsWith(UNKNOWN_KEY_PREFIX) && failureReason.endsWith(UNKNOWN_KEY_SUFFIX);
     }
 
     public boolean isAuthenticated() {

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 public final class ClusterSettingsValidator {
 
     /** The maximum serialized size of the settings, slightly below the size limit of an admin request. */
-    public static final int BYTES_MAX = 1_000_000;
+    public static final int SETTINGS_BYTES_MAX = 1_000_000;
 
     /** Excludes commas and slashes, because some clients use them as delimiters in the authorization header. */
     private static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._:@+=-]{0,126}");
@@ -34,7 +34,7 @@ public final class ClusterSettingsValidator {
     }
 
     /** Returns why the settings are invalid, or empty if they can be stored. */
-    public static Optional<String> problem(ClusterSettings settings) {
+    public static Optional<String> validationError(ClusterSettings settings) {
         Set<String> users = new HashSet<>();
         for (User user : settings.getUsersList()) {
             Optional<String> problem = nameProblem(user.getName());
@@ -46,7 +46,7 @@ public final class ClusterSettingsValidator {
             }
         }
         for (Grant grant : settings.getGrantsList()) {
-            if (!grant.getUser().equals(AccessTable.EVERYONE) && !users.contains(grant.getUser())) {
+            if (!grant.getUser().equals(AccessTable.WILDCARD_USER) && !users.contains(grant.getUser())) {
                 return Optional.of("there is no user '" + grant.getUser() + "'");
             }
         }
@@ -63,9 +63,9 @@ public final class ClusterSettingsValidator {
                 && settings.getUsersList().stream().noneMatch(user -> user.getSuperuser() && !user.getDisabled())) {
             return Optional.of("with access control on there must be a superuser that is not disabled");
         }
-        return settings.getSerializedSize() > BYTES_MAX
+        return settings.getSerializedSize() > SETTINGS_BYTES_MAX
                 ? Optional.of("users and permissions take " + settings.getSerializedSize() + " bytes, at most "
-                        + BYTES_MAX + " are allowed: one permission on topic:NAME* can replace many")
+                        + SETTINGS_BYTES_MAX + " are allowed: one permission on topic:NAME* can replace many")
                 : Optional.empty();
     }
 
@@ -109,7 +109,7 @@ public final class ClusterSettingsValidator {
             }
             for (Quota quota : List.of(Quota.TOPICS, Quota.GROUPS)) {
                 if (quota.limitOf(user) != 0) {
-                    limits.add(user.getName() + " " + quota.text(quota.limitOf(user)));
+                    limits.add(user.getName() + " " + quota.formatLimit(quota.limitOf(user)));
                 }
             }
         }

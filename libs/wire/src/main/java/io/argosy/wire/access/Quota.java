@@ -67,7 +67,7 @@ public enum Quota {
     }
 
     /** Formats a limit for display, for example "messages-in: 100 a second". */
-    public String text(long limit) {
+    public String formatLimit(long limit) {
         return label + ": " + Long.toUnsignedString(limit) + " " + unit;
     }
 }

@@ -15,9 +15,9 @@ import java.util.Optional;
  * user's secret. The clients of different languages differ in the case of the hex digits and in the text after the
  * access key.
  *
- * @param hex the HMAC in lowercase hex digits
+ * @param signatureHex the HMAC in lowercase hex digits
  */
-record RequestSignature(String accessKey, String hex) {
+record RequestSignature(String accessKey, String signatureHex) {
 
     /**
      * Parses an authorization header. Returns empty if the header has no access key, which happens because RocketMQ's
@@ -41,7 +41,7 @@ record RequestSignature(String accessKey, String hex) {
 
     boolean matches(byte[] secret, String signed) {
         String expected = HexFormat.of().formatHex(SHA1.sign(secret, signed.getBytes(UTF_8)));
-        return MessageDigest.isEqual(expected.getBytes(US_ASCII), hex.getBytes(UTF_8));
+        return MessageDigest.isEqual(expected.getBytes(US_ASCII), signatureHex.getBytes(UTF_8));
     }
 
     /** Verifies the Base64-encoded signature of a remoting request. */

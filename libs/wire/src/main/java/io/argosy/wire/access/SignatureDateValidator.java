@@ -22,8 +22,8 @@ final class SignatureDateValidator {
      */
     static final Duration TOLERANCE = Duration.ofMinutes(15);
 
-    private static final Duration ZONE_AHEAD_MAX = Duration.ofHours(14);
-    private static final Duration ZONE_BEHIND_MAX = Duration.ofHours(12);
+    private static final Duration TIME_ZONE_AHEAD_MAX = Duration.ofHours(14);
+    private static final Duration TIME_ZONE_BEHIND_MAX = Duration.ofHours(12);
 
     private static final int COMPACT_DATE_LENGTH = "20260131T120000Z".length();
 
@@ -66,15 +66,17 @@ final class SignatureDateValidator {
      *
      * @param inUtc whether the client is known to write UTC, so that no allowance is made for time zones
      */
-    static Optional<String> problem(String signed, long nowMillis, boolean inUtc) {
-        Optional<ParsedDate> read = read(signed, nowMillis);
+    static Optional<String> validationError(String signed, long nowMillis, boolean inUtc) {
+        Optional<ParsedDate> read = parseDate(signed, nowMillis);
         if (read.isEmpty()) {
             return Optional.of("it signs '" + truncate(signed) + "', which is not a date");
         }
         long ahead = read.get().millis - nowMillis;
         boolean anywhere = read.get().isLocalTime && !inUtc;
-        long early = TOLERANCE.plus(anywhere ? ZONE_BEHIND_MAX : Duration.ZERO).toMillis();
-        long late = TOLERANCE.plus(anywhere ? ZONE_AHEAD_MAX : Duration.ZERO).toMillis();
+        long early =
+                TOLERANCE.plus(anywhere ? TIME_ZONE_BEHIND_MAX : Duration.ZERO).toMillis();
+        long late =
+                TOLERANCE.plus(anywhere ? TIME_ZONE_AHEAD_MAX : Duration.ZERO).toMillis();
         if (-early <= ahead && ahead <= late) {
             return Optional.empty();
         }
@@ -86,19 +88,19 @@ final class SignatureDateValidator {
                         : ""));
     }
 
-    private static Optional<ParsedDate> read(String signed, long nowMillis) {
+    private static Optional<ParsedDate> parseDate(String signed, long nowMillis) {
         try {
             if (signed.length() != COMPACT_DATE_LENGTH || signed.charAt(8) != 'T' || !signed.endsWith("Z")) {
                 return Optional.of(
                         new ParsedDate(OffsetDateTime.parse(signed).toInstant().toEpochMilli(), false));
             }
             LocalDateTime date = LocalDateTime.of(
-                    number(signed, 0, 4),
-                    number(signed, 4, 6),
-                    number(signed, 6, 8),
-                    number(signed, 9, 11),
-                    number(signed, 11, 13),
-                    number(signed, 13, 15));
+                    parseDigits(signed, 0, 4),
+                    parseDigits(signed, 4, 6),
+                    parseDigits(signed, 6, 8),
+                    parseDigits(signed, 9, 11),
+                    parseDigits(signed, 11, 13),
+                    parseDigits(signed, 13, 15));
             long millis = millis(date);
             boolean buddhist = Duration.ofMillis(millis - nowMillis).toDays() > CALENDAR_MISMATCH_DAYS;
             return Optional.of(new ParsedDate(buddhist ? millis(date.minusYears(BUDDHIST_YEAR_OFFSET)) : millis, true));
@@ -107,7 +109,7 @@ final class SignatureDateValidator {
         }
     }
 
-    private static int number(String text, int from, int to) {
+    private static int parseDigits(String text, int from, int to) {
         int number = 0;
         for (int i = from; i < to; i++) {
             int digit = text.charAt(i) - '0';

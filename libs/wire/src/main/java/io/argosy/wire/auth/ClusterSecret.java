@@ -50,7 +50,7 @@ public final class ClusterSecret {
     private volatile List<SecretKeySpec> keys;
 
     /** The error from the last reload of the file, or empty if the reload succeeded. Guarded by {@code this}. */
-    private String problem = "";
+    private String lastReloadError = "";
 
     private ClusterSecret(Optional<Path> file, List<SecretKeySpec> keys) {
         this.file = file;
@@ -63,7 +63,7 @@ public final class ClusterSecret {
      * @throws IllegalArgumentException if the secret has fewer than {@link #BYTES_MIN} bytes
      */
     public static ClusterSecret of(byte[] bytes) {
-        return new ClusterSecret(Optional.empty(), List.of(key(bytes, "cluster secret")));
+        return new ClusterSecret(Optional.empty(), List.of(toSecretKey(bytes, "cluster secret")));
     }
 
     /**
@@ -112,7 +112,7 @@ public final class ClusterSecret {
         // secret is not in UTF-16.
         byte[] first = saved.split(SEPARATOR, -1)[0].getBytes(StandardCharsets.ISO_8859_1);
         byte[] plain = TextFileDecoder.toUtf8(first);
-        if (plain.length == first.length || withoutSpaceAtEnd(plain).length < BYTES_MIN) {
+        if (plain.length == first.length || stripTrailingWhitespace(plain).length < BYTES_MIN) {
             return asSaved;
         }
         String seen = new String(plain, StandardCharsets.ISO_8859_1) + saved.substring(first.length);
@@ -128,14 +128,14 @@ public final class ClusterSecret {
         }
         List<SecretKeySpec> keys = new ArrayList<>();
         for (String secret : secrets) {
-            keys.add(key(
-                    withoutSpaceAtEnd(secret.getBytes(StandardCharsets.ISO_8859_1)),
+            keys.add(toSecretKey(
+                    stripTrailingWhitespace(secret.getBytes(StandardCharsets.ISO_8859_1)),
                     (keys.isEmpty() ? "cluster secret in " : "second cluster secret in ") + file));
         }
         return List.copyOf(keys);
     }
 
-    private static byte[] withoutSpaceAtEnd(byte[] bytes) {
+    private static byte[] stripTrailingWhitespace(byte[] bytes) {
         int length = bytes.length;
         while (length > 0 && Character.isWhitespace(bytes[length - 1])) {
             length--;
@@ -143,7 +143,7 @@ public final class ClusterSecret {
         return Arrays.copyOf(bytes, length);
     }
 
-    private static SecretKeySpec key(byte[] bytes, String what) {
+    private static SecretKeySpec toSecretKey(byte[] bytes, String what) {
         if (bytes.length < BYTES_MIN) {
             throw new IllegalArgumentException(
                     what + " has " + bytes.length + " bytes, at least " + BYTES_MIN + " are needed");
@@ -161,18 +161,18 @@ public final class ClusterSecret {
         }
         try {
             List<SecretKeySpec> now = read(file.get());
-            problem = "";
+            lastReloadError = "";
             if (!now.equals(keys)) {
                 keys = now;
                 log.info("loaded the changed cluster secret file={} secrets={}", file.get(), now.size());
                 listeners.forEach(Runnable::run);
             }
         } catch (IOException | IllegalArgumentException e) {
-            if (!problem.equals(e.toString())) {
-                problem = e.toString();
+            if (!lastReloadError.equals(e.toString())) {
+                lastReloadError = e.toString();
                 log.warn(
                         "the changed cluster secret cannot be used, the previous one stays in effect reason={}",
-                        problem);
+                        lastReloadError);
             }
         }
     }
@@ -197,7 +197,7 @@ public final class ClusterSecret {
      * Returns the number of accepted cluster secrets: normally one, and two during a rotation. A file with a byte order
      * mark adds one more, because its secret is accepted with and without that mark.
      */
-    public int count() {
+    public int secretCount() {
         return keys.size();
     }
 
@@ -206,8 +206,9 @@ public final class ClusterSecret {
      * proof is the HMAC-SHA256 of the role (client or server), both nonces and the caller's name. The role keeps an
      * attacker from sending the server's own proof back as a client proof.
      */
-    List<ByteString> proofs(ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
-        return macs(
+    List<ByteString> computeHandshakeProofs(
+            ProofRole role, ByteString clientNonce, ByteString serverNonce, String principal) {
+        return computeMacs(
                 role.label.getBytes(StandardCharsets.US_ASCII),
                 clientNonce.toByteArray(),
                 serverNonce.toByteArray(),
@@ -219,12 +220,12 @@ public final class ClusterSecret {
      * input has a prefix that the authentication handshake never uses, so a handshake cannot reveal a derived key.
      */
     public List<byte[]> deriveKeys(String purpose) {
-        return macs(("key for " + purpose).getBytes(StandardCharsets.UTF_8)).stream()
+        return computeMacs(("key for " + purpose).getBytes(StandardCharsets.UTF_8)).stream()
                 .map(ByteString::toByteArray)
                 .toList();
     }
 
-    private List<ByteString> macs(byte[]... parts) {
+    private List<ByteString> computeMacs(byte[]... parts) {
         return keys.stream()
                 .map(key -> ByteString.copyFrom(Hmac.SHA256.sign(key.getEncoded(), parts)))
                 .toList();

@@ -36,7 +36,7 @@ final class PeerAuthSession {
         this.onAuthenticated = onAuthenticated;
     }
 
-    void authenticated() {
+    void notifyAuthenticated() {
         onAuthenticated.run();
     }
 
@@ -68,7 +68,7 @@ final class PeerAuthSession {
      * Closes an authenticated connection if the predicate rejects the caller's challenge response, for example because
      * a rotation has removed the secret that the caller used.
      */
-    void closeUnless(Predicate<Proof> counts) {
+    void closeUnlessProofValid(Predicate<Proof> counts) {
         if (proof.filter(counts.negate()).isPresent()) {
             closeAction.run();
         }

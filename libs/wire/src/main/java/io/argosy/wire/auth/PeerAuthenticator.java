@@ -81,12 +81,12 @@ public final class PeerAuthenticator {
         this.tls = credentials.tls();
         this.random = random;
         this.rejections = new PeerRejectionLog(nanoClock, credentials::reportRejection);
-        secret.onChange(() -> sessions.forEach(session -> session.closeUnless(this::isValid)));
+        secret.onChange(() -> sessions.forEach(session -> session.closeUnlessProofValid(this::isProofValid)));
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
     public void secureListener(NettyServerBuilder listener) {
-        tls.applyTo(listener, rejections::onRejected);
+        tls.enableTls(listener, rejections::onRejected);
         listener.addTransportFilter(new SessionFilter())
                 .intercept(new AuthInterceptor())
                 .addService(new AuthService());
@@ -105,15 +105,17 @@ public final class PeerAuthenticator {
         rejections.onRejected(address, reason);
     }
 
-    static ByteString nonce(SecureRandom random) {
+    static ByteString generateNonce(SecureRandom random) {
         byte[] bytes = new byte[NONCE_BYTES];
         random.nextBytes(bytes);
         return ByteString.copyFrom(bytes);
     }
 
-    private boolean isValid(Proof given) {
+    private boolean isProofValid(Proof given) {
         Challenge begun = given.challenge();
-        return secret.proofs(ProofRole.CLIENT, begun.clientNonce(), begun.serverNonce(), begun.principal()).stream()
+        return secret
+                .computeHandshakeProofs(ProofRole.CLIENT, begun.clientNonce(), begun.serverNonce(), begun.principal())
+                .stream()
                 .anyMatch(expected ->
                         given.proofs().stream().anyMatch(proof -> ClusterSecret.constantTimeEquals(expected, proof)));
     }
@@ -125,8 +127,8 @@ public final class PeerAuthenticator {
     private final class SessionFilter extends ServerTransportFilter {
         @Override
         public Attributes transportReady(Attributes attributes) {
-            var session =
-                    new PeerAuthSession(PeerTls.closerOf(attributes), () -> PeerTls.markAuthenticated(attributes));
+            var session = new PeerAuthSession(
+                    PeerTls.connectionCloserOf(attributes), () -> PeerTls.markAuthenticated(attributes));
             sessions.add(session);
             return attributes.toBuilder().set(SESSION, session).build();
         }
@@ -188,12 +190,12 @@ public final class PeerAuthenticator {
                         .asRuntimeException());
                 return;
             }
-            ByteString serverNonce = nonce(random);
+            ByteString serverNonce = generateNonce(random);
             CALL_SESSION
                     .get()
                     .setChallenge(new Challenge(request.getClientNonce(), serverNonce, request.getPrincipal()));
-            List<ByteString> proofs =
-                    secret.proofs(ProofRole.SERVER, request.getClientNonce(), serverNonce, request.getPrincipal());
+            List<ByteString> proofs = secret.computeHandshakeProofs(
+                    ProofRole.SERVER, request.getClientNonce(), serverNonce, request.getPrincipal());
             response.onNext(AuthBeginResponse.newBuilder()
                     .setServerNonce(serverNonce)
                     .setServerProof(proofs.get(0))
@@ -216,7 +218,7 @@ public final class PeerAuthenticator {
             List<ByteString> proofs = new ArrayList<>(List.of(request.getClientProof()));
             proofs.addAll(request.getMoreClientProofsList());
             Proof proof = new Proof(begun, List.copyOf(proofs));
-            if (proofs.size() > ClusterSecret.SECRETS_MAX || !isValid(proof)) {
+            if (proofs.size() > ClusterSecret.SECRETS_MAX || !isProofValid(proof)) {
                 rejections.onRejected(
                         REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + sanitizeName(begun));
                 response.onError(Status.UNAUTHENTICATED
@@ -225,7 +227,7 @@ public final class PeerAuthenticator {
                 return;
             }
             session.markAuthenticated(proof);
-            session.authenticated();
+            session.notifyAuthenticated();
             response.onNext(AuthFinishResponse.getDefaultInstance());
             response.onCompleted();
         }

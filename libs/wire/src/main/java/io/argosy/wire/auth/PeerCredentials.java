@@ -34,7 +34,7 @@ public final class PeerCredentials {
         gauges.add(
                 "argosy.cluster.secrets",
                 "Number of cluster secrets that the server accepts; 2 during a secret rotation",
-                secret::count);
+                secret::secretCount);
     }
 
     /** Reloads the secret and certificate files if they have changed. Call this about once a second. */
@@ -60,7 +60,7 @@ public final class PeerCredentials {
     }
 
     private static PeerCredentials create(ClusterSecret secret, PeerTls tls) {
-        secret.onChange(() -> tls.updateKeys(secret.deriveKeys(KEY_DERIVATION_LABEL)));
+        secret.onChange(() -> tls.updateClusterSecretKeys(secret.deriveKeys(KEY_DERIVATION_LABEL)));
         return new PeerCredentials(secret, tls);
     }
 

@@ -69,22 +69,22 @@ public final class PeerProver {
     }
 
     /**
-     * Opens a TLS channel to a peer listener, with the settings of {@link PeerEndpoints#channel}.
+     * Opens a TLS channel to a peer listener, with the settings of {@link PeerEndpoints#channelBuilder}.
      *
      * @param inboundBytesMax the maximum size of a received message
      */
     public ManagedChannel connect(InetSocketAddress peer, int inboundBytesMax) {
-        return builder(peer, inboundBytesMax).build();
+        return channelBuilder(peer, inboundBytesMax).build();
     }
 
     /** Returns a set of such channels that reconnect and authenticate when needed. The caller closes it. */
-    public PeerChannels channels(int inboundBytesMax) {
-        return new PeerChannels(peer -> builder(peer, inboundBytesMax), this::authenticate);
+    public PeerChannels newPeerChannels(int inboundBytesMax) {
+        return new PeerChannels(peer -> channelBuilder(peer, inboundBytesMax), this::authenticate);
     }
 
-    NettyChannelBuilder builder(InetSocketAddress peer, int inboundBytesMax) {
-        NettyChannelBuilder channel = PeerEndpoints.channel(peer, inboundBytesMax);
-        tls.applyTo(channel);
+    NettyChannelBuilder channelBuilder(InetSocketAddress peer, int inboundBytesMax) {
+        NettyChannelBuilder channel = PeerEndpoints.channelBuilder(peer, inboundBytesMax);
+        tls.enableTls(channel);
         return channel;
     }
 
@@ -129,7 +129,7 @@ public final class PeerProver {
 
     private CompletableFuture<Void> startHandshake(Channel channel) {
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        ByteString clientNonce = PeerAuthenticator.nonce(random);
+        ByteString clientNonce = PeerAuthenticator.generateNonce(random);
         AuthBeginRequest begin = AuthBeginRequest.newBuilder()
                 .setClientNonce(clientNonce)
                 .setPrincipal(principal)
@@ -143,7 +143,7 @@ public final class PeerProver {
             Channel channel, CallOptions options, ByteString clientNonce, AuthBeginResponse begun) {
         ByteString serverNonce = begun.getServerNonce();
         ClusterSecret now = secret.snapshot();
-        List<ByteString> expected = now.proofs(ProofRole.SERVER, clientNonce, serverNonce, principal);
+        List<ByteString> expected = now.computeHandshakeProofs(ProofRole.SERVER, clientNonce, serverNonce, principal);
         List<ByteString> given = new ArrayList<>(List.of(begun.getServerProof()));
         given.addAll(begun.getMoreServerProofsList());
         int common = 0;
@@ -155,7 +155,8 @@ public final class PeerProver {
                     .withDescription("the cluster secrets of the two sides differ")
                     .asRuntimeException());
         }
-        List<ByteString> proofs = new ArrayList<>(now.proofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
+        List<ByteString> proofs =
+                new ArrayList<>(now.computeHandshakeProofs(ProofRole.CLIENT, clientNonce, serverNonce, principal));
         AuthFinishRequest finish = AuthFinishRequest.newBuilder()
                 // Older servers check only this one proof (HMAC). So use the proof for the cluster secret that both
                 // sides are known to have.

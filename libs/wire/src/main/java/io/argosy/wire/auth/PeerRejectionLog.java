@@ -39,7 +39,7 @@ final class PeerRejectionLog {
      * @param address the peer's address, or null if the transport does not provide it
      */
     void onRejected(@Nullable SocketAddress address, String reason) {
-        listener.accept(address instanceof InetSocketAddress from ? HostPortFormat.text(from) : "", reason);
+        listener.accept(address instanceof InetSocketAddress from ? HostPortFormat.format(from) : "", reason);
         write(address, reason);
     }
 

@@ -1,6 +1,6 @@
 package io.argosy.wire.batch;
 
-import static io.argosy.wire.batch.CompactBatch.HALF_MESSAGE;
+import static io.argosy.wire.batch.CompactBatch.HALF_MESSAGE_DUE_TIME;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -11,10 +11,10 @@ import java.util.Arrays;
  */
 final class BatchDueTimeEncoder {
 
-    private static final long[] NONE = new long[0];
+    private static final long[] NO_DUE_TIMES = new long[0];
 
     /** The delivery time of each delayed message. Stays empty for a batch of transactional messages. */
-    private long[] millis = NONE;
+    private long[] dueTimesMillis = NO_DUE_TIMES;
 
     private int count;
     private long earliestMillis;
@@ -22,9 +22,9 @@ final class BatchDueTimeEncoder {
 
     boolean accepts(long time) {
         return count == 0
-                || ((time == HALF_MESSAGE) == (earliestMillis == HALF_MESSAGE)
+                || ((time == HALF_MESSAGE_DUE_TIME) == (earliestMillis == HALF_MESSAGE_DUE_TIME)
                         && Math.max(latestMillis, time) - Math.min(earliestMillis, time)
-                                < CompactBatch.DUE_WITHIN_MILLIS);
+                                < CompactBatch.DUE_TIME_SPREAD_LIMIT_MILLIS);
     }
 
     void add(long time) {
@@ -34,17 +34,17 @@ final class BatchDueTimeEncoder {
         }
         earliestMillis = count == 0 ? time : Math.min(earliestMillis, time);
         latestMillis = Math.max(latestMillis, time);
-        if (time != HALF_MESSAGE) {
-            if (count == millis.length) {
-                millis = Arrays.copyOf(millis, Math.max(8, 2 * count));
+        if (time != HALF_MESSAGE_DUE_TIME) {
+            if (count == dueTimesMillis.length) {
+                dueTimesMillis = Arrays.copyOf(dueTimesMillis, Math.max(8, 2 * count));
             }
-            millis[count] = time;
+            dueTimesMillis[count] = time;
         }
         count++;
     }
 
     long get(int ordinal) {
-        return earliestMillis == HALF_MESSAGE ? HALF_MESSAGE : millis[ordinal];
+        return earliestMillis == HALF_MESSAGE_DUE_TIME ? HALF_MESSAGE_DUE_TIME : dueTimesMillis[ordinal];
     }
 
     int count() {
@@ -52,12 +52,12 @@ final class BatchDueTimeEncoder {
     }
 
     int sizeBytes() {
-        return count == 0 ? 0 : Long.BYTES + (earliestMillis == HALF_MESSAGE ? 0 : count * Character.BYTES);
+        return count == 0 ? 0 : Long.BYTES + (earliestMillis == HALF_MESSAGE_DUE_TIME ? 0 : count * Character.BYTES);
     }
 
     void writeTo(ByteBuffer target) {
-        for (int i = 0; earliestMillis != HALF_MESSAGE && i < count; i++) {
-            target.putChar((char) (millis[i] - earliestMillis));
+        for (int i = 0; earliestMillis != HALF_MESSAGE_DUE_TIME && i < count; i++) {
+            target.putChar((char) (dueTimesMillis[i] - earliestMillis));
         }
         if (count > 0) {
             target.putLong(earliestMillis);

@@ -26,16 +26,16 @@ public final class CompactBatch {
     public static final byte VERSION_2 = 2;
 
     /** The delivery times of all delayed messages in one batch must lie less than this many milliseconds apart. */
-    public static final int DUE_WITHIN_MILLIS = 1000;
+    public static final int DUE_TIME_SPREAD_LIMIT_MILLIS = 1000;
 
     /**
      * The special delivery time that marks an uncommitted transactional message, which RocketMQ calls a half message.
      * Such a message is not delivered until its transaction commits.
      */
-    public static final long HALF_MESSAGE = 0;
+    public static final long HALF_MESSAGE_DUE_TIME = 0;
 
     public static final int HEADER_BYTES = 68;
-    public static final int COUNT_MAX = 0xffff;
+    public static final int MESSAGE_COUNT_MAX = 0xffff;
 
     /** The maximum uncompressed size of all bodies, which bounds the memory needed to decompress a batch. */
     public static final int BODIES_BYTES_MAX = 16 << 20;
@@ -46,8 +46,8 @@ public final class CompactBatch {
     static final int PRODUCER_POS = 18;
     static final int SEQUENCE_POS = 26;
     static final int BORN_TIME_POS = 34;
-    static final int ID_SECONDS_POS = 42;
-    static final int ID_COUNTER_POS = 46;
+    static final int MESSAGE_ID_SECONDS_POS = 42;
+    static final int MESSAGE_ID_COUNTER_POS = 46;
     static final int COUNT_POS = 50;
     static final int FLAGS_POS = 54;
     static final int CODEC_POS = 55;
@@ -58,10 +58,10 @@ public final class CompactBatch {
     static final int FLAG_UNIFORM_LENGTH = 1;
     static final int FLAG_ATTRIBUTES = 2;
     static final int FLAG_DUE_TIMES = 4;
-    static final int FLAG_GROUPS = 8;
+    static final int FLAG_MESSAGE_GROUPS = 8;
 
     private static final int FLAGS_OF_VERSION_1 = FLAG_UNIFORM_LENGTH | FLAG_ATTRIBUTES;
-    private static final int FLAGS_KNOWN = FLAGS_OF_VERSION_1 | FLAG_DUE_TIMES | FLAG_GROUPS;
+    private static final int FLAGS_KNOWN = FLAGS_OF_VERSION_1 | FLAG_DUE_TIMES | FLAG_MESSAGE_GROUPS;
 
     /**
      * The latest delivery time that a well-formed batch may contain, which keeps arithmetic on these times from
@@ -70,12 +70,12 @@ public final class CompactBatch {
     private static final long TIME_MAX_MILLIS = 1L << 60;
 
     private final ByteBuffer bytes;
-    private final int start;
+    private final int startPosition;
     private final int endPosition;
 
     private CompactBatch(ByteBuffer bytes) {
         this.bytes = bytes;
-        this.start = bytes.position();
+        this.startPosition = bytes.position();
         this.endPosition = bytes.limit();
     }
 
@@ -112,17 +112,17 @@ public final class CompactBatch {
             return new CheckResult.Invalid(problem);
         }
         CompactBatch batch = new CompactBatch(bytes);
-        if (batch.crc() != bytes.getInt(batch.start + CRC_POS)) {
+        if (batch.crc() != bytes.getInt(batch.startPosition + CRC_POS)) {
             return new CheckResult.Invalid("the checksum of the batch is wrong");
         }
-        return batch.checkMeta();
+        return batch.validateMetadata();
     }
 
     /** Returns the message count in the header of a batch that has not been validated yet. */
-    public static int declaredCount(byte[] bytes, int at, int sizeBytes) {
+    public static int declaredMessageCount(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES
                 ? 0
-                : Math.max(0, Math.min(COUNT_MAX, ByteBuffer.wrap(bytes).getInt(at + COUNT_POS)));
+                : Math.max(0, Math.min(MESSAGE_COUNT_MAX, ByteBuffer.wrap(bytes).getInt(at + COUNT_POS)));
     }
 
     /** Returns the uncompressed size of the bodies according to the header of a batch not yet validated. */
@@ -139,7 +139,7 @@ public final class CompactBatch {
     }
 
     /** Returns the producer ID in the header of a batch that has not been validated yet, or 0 if there is none. */
-    public static long declaredProducer(byte[] bytes, int at, int sizeBytes) {
+    public static long declaredProducerId(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(at + PRODUCER_POS);
     }
 
@@ -157,8 +157,8 @@ public final class CompactBatch {
             return "not a compact batch of version " + minVersionFor(flags);
         }
         int count = bytes.getInt(start + COUNT_POS);
-        if (count < 1 || count > COUNT_MAX) {
-            return "a batch of " + count + " messages, 1 to " + COUNT_MAX + " are allowed";
+        if (count < 1 || count > MESSAGE_COUNT_MAX) {
+            return "a batch of " + count + " messages, 1 to " + MESSAGE_COUNT_MAX + " are allowed";
         }
         byte codec = bytes.get(start + CODEC_POS);
         if (BodyCompressionCodec.ofCode(codec).isEmpty()) {
@@ -167,7 +167,7 @@ public final class CompactBatch {
         if ((flags & FLAG_DUE_TIMES) != 0 && codec != BodyCompressionCodec.NONE.code()) {
             return "the bodies of messages that wait are compressed";
         }
-        if ((flags & FLAG_DUE_TIMES) != 0 && (flags & FLAG_GROUPS) != 0) {
+        if ((flags & FLAG_DUE_TIMES) != 0 && (flags & FLAG_MESSAGE_GROUPS) != 0) {
             return "messages that wait have message groups";
         }
         int bodiesBytes = bytes.getInt(start + BODIES_BYTES_POS);
@@ -199,8 +199,8 @@ public final class CompactBatch {
     private int crc() {
         CRC32C crc = new CRC32C();
         ByteBuffer part = bytes.duplicate();
-        crc.update(part.limit(start + CRC_POS).position(start + QUEUE_ID_POS));
-        crc.update(part.limit(endPosition).position(start + HEADER_BYTES));
+        crc.update(part.limit(startPosition + CRC_POS).position(startPosition + QUEUE_ID_POS));
+        crc.update(part.limit(endPosition).position(startPosition + HEADER_BYTES));
         return (int) crc.getValue();
     }
 
@@ -208,12 +208,12 @@ public final class CompactBatch {
      * Validates the metadata section between the header and the bodies. Every varint must end inside the section, and
      * the lengths must add up to the sizes in the header.
      */
-    private CheckResult checkMeta() {
-        if (isPending() && !hasValidDueTimes()) {
+    private CheckResult validateMetadata() {
+        if (hasDelayedOrHalfMessages() && !hasValidDueTimes()) {
             return new CheckResult.Invalid(
-                    "the times in a batch are truncated, or more than " + DUE_WITHIN_MILLIS + " ms apart");
+                    "the times in a batch are truncated, or more than " + DUE_TIME_SPREAD_LIMIT_MILLIS + " ms apart");
         }
-        VarintReader meta = new VarintReader(bytes, start + HEADER_BYTES, dueTimesPosition());
+        VarintReader meta = new VarintReader(bytes, startPosition + HEADER_BYTES, dueTimesPosition());
         meta.skip(meta.next());
         int lengthsEnd = meta.sectionEnd(meta.next());
         int shortest = Integer.MAX_VALUE;
@@ -251,8 +251,8 @@ public final class CompactBatch {
         }
         long first = firstDueMillis();
         boolean sound = first >= 0 && first <= TIME_MAX_MILLIS;
-        for (int i = 0; sound && first != HALF_MESSAGE && i < count(); i++) {
-            sound = dueMillis(i) - first < DUE_WITHIN_MILLIS;
+        for (int i = 0; sound && first != HALF_MESSAGE_DUE_TIME && i < count(); i++) {
+            sound = dueMillis(i) - first < DUE_TIME_SPREAD_LIMIT_MILLIS;
         }
         return sound;
     }
@@ -273,67 +273,67 @@ public final class CompactBatch {
     }
 
     public byte version() {
-        return bytes.get(start + 1);
+        return bytes.get(startPosition + 1);
     }
 
     public long timestampMillis() {
-        return bytes.getLong(start + TIMESTAMP_POS);
+        return bytes.getLong(startPosition + TIMESTAMP_POS);
     }
 
     public int topicId() {
-        return bytes.getInt(start + TOPIC_ID_POS);
+        return bytes.getInt(startPosition + TOPIC_ID_POS);
     }
 
     public int queueId() {
-        return bytes.getInt(start + QUEUE_ID_POS);
+        return bytes.getInt(startPosition + QUEUE_ID_POS);
     }
 
     /** Returns the ID of the producer that sent the batch, or 0 if the broker should not deduplicate the batch. */
-    public long producer() {
-        return bytes.getLong(start + PRODUCER_POS);
+    public long producerId() {
+        return bytes.getLong(startPosition + PRODUCER_POS);
     }
 
     public long sequence() {
-        return bytes.getLong(start + SEQUENCE_POS);
+        return bytes.getLong(startPosition + SEQUENCE_POS);
     }
 
     public long bornMillis() {
-        return bytes.getLong(start + BORN_TIME_POS);
+        return bytes.getLong(startPosition + BORN_TIME_POS);
     }
 
-    public int idSeconds() {
-        return bytes.getInt(start + ID_SECONDS_POS);
+    public int messageIdSeconds() {
+        return bytes.getInt(startPosition + MESSAGE_ID_SECONDS_POS);
     }
 
     /** Returns the counter part of the first message's ID. The counter increases by one for each further message. */
-    public int idCounter() {
-        return bytes.getInt(start + ID_COUNTER_POS);
+    public int messageIdCounter() {
+        return bytes.getInt(startPosition + MESSAGE_ID_COUNTER_POS);
     }
 
     public int count() {
-        return bytes.getInt(start + COUNT_POS);
+        return bytes.getInt(startPosition + COUNT_POS);
     }
 
     public boolean hasAttributes() {
-        return (bytes.get(start + FLAGS_POS) & FLAG_ATTRIBUTES) != 0;
+        return (bytes.get(startPosition + FLAGS_POS) & FLAG_ATTRIBUTES) != 0;
     }
 
     /**
      * Returns whether the batch holds messages that are not deliverable yet. Such a batch contains either only delayed
      * messages or only uncommitted transactional messages.
      */
-    public boolean isPending() {
-        return (bytes.get(start + FLAGS_POS) & FLAG_DUE_TIMES) != 0;
+    public boolean hasDelayedOrHalfMessages() {
+        return (bytes.get(startPosition + FLAGS_POS) & FLAG_DUE_TIMES) != 0;
     }
 
     /**
      * Returns the delivery time, in epoch milliseconds, of the delayed message at the given index in the batch. Returns
-     * {@link #HALF_MESSAGE} if the batch holds transactional messages.
+     * {@link #HALF_MESSAGE_DUE_TIME} if the batch holds transactional messages.
      */
     public long dueMillis(int ordinal) {
         long first = firstDueMillis();
-        return first == HALF_MESSAGE
-                ? HALF_MESSAGE
+        return first == HALF_MESSAGE_DUE_TIME
+                ? HALF_MESSAGE_DUE_TIME
                 : first + bytes.getChar(dueTimesPosition() + ordinal * Character.BYTES);
     }
 
@@ -346,8 +346,10 @@ public final class CompactBatch {
      * batch has no such times, returns the position of the bodies.
      */
     private int dueTimesPosition() {
-        return isPending()
-                ? bodiesPosition() - Long.BYTES - (firstDueMillis() == HALF_MESSAGE ? 0 : count() * Character.BYTES)
+        return hasDelayedOrHalfMessages()
+                ? bodiesPosition()
+                        - Long.BYTES
+                        - (firstDueMillis() == HALF_MESSAGE_DUE_TIME ? 0 : count() * Character.BYTES)
                 : bodiesPosition();
     }
 
@@ -356,10 +358,10 @@ public final class CompactBatch {
      * they may not be able to parse those times.
      */
     public ByteBuffer withoutDueTimes() {
-        int headBytes = dueTimesPosition() - start;
-        int flags = bytes.get(start + FLAGS_POS) & ~FLAG_DUE_TIMES;
+        int headBytes = dueTimesPosition() - startPosition;
+        int flags = bytes.get(startPosition + FLAGS_POS) & ~FLAG_DUE_TIMES;
         ByteBuffer copy = ByteBuffer.allocate(headBytes + endPosition - bodiesPosition())
-                .put(bytes.slice(start, headBytes))
+                .put(bytes.slice(startPosition, headBytes))
                 .put(storedBodies())
                 .flip();
         copy.put(1, minVersionFor(flags)).put(FLAGS_POS, (byte) flags).putInt(META_BYTES_POS, headBytes - HEADER_BYTES);
@@ -368,20 +370,20 @@ public final class CompactBatch {
 
     /** Either all messages of a batch have a message group, or none does. */
     public boolean hasMessageGroups() {
-        return (bytes.get(start + FLAGS_POS) & FLAG_GROUPS) != 0;
+        return (bytes.get(startPosition + FLAGS_POS) & FLAG_MESSAGE_GROUPS) != 0;
     }
 
     boolean hasUniformLengths() {
-        return (bytes.get(start + FLAGS_POS) & FLAG_UNIFORM_LENGTH) != 0;
+        return (bytes.get(startPosition + FLAGS_POS) & FLAG_UNIFORM_LENGTH) != 0;
     }
 
     public BodyCompressionCodec codec() {
-        return BodyCompressionCodec.ofCode(bytes.get(start + CODEC_POS)).orElseThrow();
+        return BodyCompressionCodec.ofCode(bytes.get(startPosition + CODEC_POS)).orElseThrow();
     }
 
     /** Returns the uncompressed size of all bodies. */
     public int bodiesBytes() {
-        return bytes.getInt(start + BODIES_BYTES_POS);
+        return bytes.getInt(startPosition + BODIES_BYTES_POS);
     }
 
     /**
@@ -389,11 +391,11 @@ public final class CompactBatch {
      * lengths and message attributes.
      */
     public int metaBytes() {
-        return bytes.getInt(start + META_BYTES_POS);
+        return bytes.getInt(startPosition + META_BYTES_POS);
     }
 
     public int sizeBytes() {
-        return endPosition - start;
+        return endPosition - startPosition;
     }
 
     /** Returns the encoded batch, to which a {@link CompactBatchCursor}'s property, tag and key positions refer. */
@@ -402,11 +404,11 @@ public final class CompactBatch {
     }
 
     int metaPosition() {
-        return start + HEADER_BYTES;
+        return startPosition + HEADER_BYTES;
     }
 
     int bodiesPosition() {
-        return start + HEADER_BYTES + bytes.getInt(start + META_BYTES_POS);
+        return startPosition + HEADER_BYTES + bytes.getInt(startPosition + META_BYTES_POS);
     }
 
     /** Returns the producer's host name, which can be empty. */
@@ -447,16 +449,16 @@ public final class CompactBatch {
      * characters.
      */
     public void writeMessageId(int ordinal, byte[] target, int at) {
-        MessageIdFormatter.write(producer(), idSeconds(), idCounter() + ordinal, target, at);
+        MessageIdFormatter.write(producerId(), messageIdSeconds(), messageIdCounter() + ordinal, target, at);
     }
 
     public String messageId(int ordinal) {
-        return MessageIdFormatter.text(producer(), idSeconds(), idCounter() + ordinal);
+        return MessageIdFormatter.format(producerId(), messageIdSeconds(), messageIdCounter() + ordinal);
     }
 
     @Override
     public String toString() {
-        return "compact(" + count() + " messages, " + sizeBytes() + " bytes, producer " + producer() + " sequence "
+        return "compact(" + count() + " messages, " + sizeBytes() + " bytes, producer " + producerId() + " sequence "
                 + sequence() + ")";
     }
 }

@@ -14,12 +14,12 @@ import java.util.zip.CRC32C;
  */
 public final class CompactBatchBuilder {
 
-    private static final int SYSTEM_TAG = 1;
-    private static final int SYSTEM_KEY = 2;
-    private static final int SYSTEM_MESSAGE_GROUP = 17;
-    private static final int MESSAGE_USER_PROPERTIES = 2;
-    private static final int PAIR_KEY = 1;
-    private static final int PAIR_VALUE = 2;
+    private static final int TAG_FIELD = 1;
+    private static final int MESSAGE_KEY_FIELD = 2;
+    private static final int MESSAGE_GROUP_FIELD = 17;
+    private static final int USER_PROPERTIES_FIELD = 2;
+    private static final int MAP_ENTRY_KEY_FIELD = 1;
+    private static final int MAP_ENTRY_VALUE_FIELD = 2;
     private static final byte[] EMPTY = new byte[0];
 
     private final byte[] bornHost;
@@ -29,7 +29,7 @@ public final class CompactBatchBuilder {
     private int count;
 
     /** The common length of all bodies so far, or -1 before the first. Unused once two lengths differ. */
-    private int uniformLength = -1;
+    private int uniformBodyLength = -1;
 
     private boolean lengthsDiffer;
 
@@ -37,7 +37,7 @@ public final class CompactBatchBuilder {
      * The length of each message body, as varints. They are recorded only once two bodies differ in length, because a
      * batch of equal-sized bodies stores a single length.
      */
-    private final ProtoBuffer lengths = new ProtoBuffer();
+    private final ProtoBuffer bodyLengths = new ProtoBuffer();
 
     private final ProtoBuffer attributes = new ProtoBuffer();
     private boolean hasAttributes;
@@ -60,7 +60,7 @@ public final class CompactBatchBuilder {
     public void add(ByteBuffer body) {
         int length = body.remaining();
         body.get(body.position(), ensureSpace(length), bodiesBytes, length);
-        onAdded(length);
+        onBodyAdded(length);
         if (hasAttributes) {
             attributes.writeVarint(0);
             attributes.writeVarint(0);
@@ -92,25 +92,25 @@ public final class CompactBatchBuilder {
         }
         int length = body.remaining();
         body.get(body.position(), ensureSpace(length), bodiesBytes, length);
-        onAdded(length);
+        onBodyAdded(length);
         ProtoBuffer pairs = new ProtoBuffer();
         for (Map.Entry<String, String> property : properties.entrySet()) {
             ProtoBuffer pair = new ProtoBuffer();
-            pair.text(PAIR_KEY, property.getKey());
-            pair.text(PAIR_VALUE, property.getValue());
-            pairs.field(MESSAGE_USER_PROPERTIES, pair);
+            pair.writeStringField(MAP_ENTRY_KEY_FIELD, property.getKey());
+            pair.writeStringField(MAP_ENTRY_VALUE_FIELD, property.getValue());
+            pairs.writeNestedField(USER_PROPERTIES_FIELD, pair);
         }
         attributes.writeSection(pairs);
         ProtoBuffer system = new ProtoBuffer();
         if (tag.isPresent()) {
-            system.text(SYSTEM_TAG, tag.get());
+            system.writeStringField(TAG_FIELD, tag.get());
         }
         for (String key : keys) {
-            system.text(SYSTEM_KEY, key);
+            system.writeStringField(MESSAGE_KEY_FIELD, key);
         }
         if (messageGroup.isPresent()) {
             hasMessageGroups = true;
-            system.text(SYSTEM_MESSAGE_GROUP, messageGroup.get());
+            system.writeStringField(MESSAGE_GROUP_FIELD, messageGroup.get());
         }
         attributes.writeSection(system);
     }
@@ -127,13 +127,13 @@ public final class CompactBatchBuilder {
      * Sets the delivery time of the message that was added last. Either all messages of a batch must have a delivery
      * time, or none.
      *
-     * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF_MESSAGE} for a transactional message
+     * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF_MESSAGE_DUE_TIME} for a transactional message
      */
     public void setDueTime(long millis) {
         times.add(millis);
     }
 
-    public boolean isPending() {
+    public boolean hasDelayedOrHalfMessages() {
         return times.count() > 0;
     }
 
@@ -143,7 +143,7 @@ public final class CompactBatchBuilder {
     }
 
     private byte[] ensureSpace(int length) {
-        if (count == CompactBatch.COUNT_MAX || length > CompactBatch.BODIES_BYTES_MAX - bodiesBytes) {
+        if (count == CompactBatch.MESSAGE_COUNT_MAX || length > CompactBatch.BODIES_BYTES_MAX - bodiesBytes) {
             throw new IllegalStateException("no space for " + length + " bytes in a batch of " + count + " messages");
         }
         if (length > bodies.length - bodiesBytes) {
@@ -152,17 +152,17 @@ public final class CompactBatchBuilder {
         return bodies;
     }
 
-    private void onAdded(int length) {
-        if (!lengthsDiffer && count > 0 && length != uniformLength) {
+    private void onBodyAdded(int length) {
+        if (!lengthsDiffer && count > 0 && length != uniformBodyLength) {
             lengthsDiffer = true;
             for (int i = 0; i < count; i++) {
-                lengths.writeVarint(uniformLength);
+                bodyLengths.writeVarint(uniformBodyLength);
             }
         }
         if (lengthsDiffer) {
-            lengths.writeVarint(length);
+            bodyLengths.writeVarint(length);
         } else {
-            uniformLength = length;
+            uniformBodyLength = length;
         }
         bodiesBytes += length;
         count++;
@@ -184,7 +184,7 @@ public final class CompactBatchBuilder {
     public int sizeBytes() {
         return CompactBatch.HEADER_BYTES
                 + bornHost.length
-                + lengths.size
+                + bodyLengths.size
                 + attributes.size
                 + times.sizeBytes()
                 + bodiesBytes;
@@ -193,13 +193,13 @@ public final class CompactBatchBuilder {
     /**
      * The header fields that are known only when the batch is sent.
      *
-     * @param producer the random producer ID, or 0 to disable deduplication
+     * @param producerId the random producer ID, or 0 to disable deduplication
      * @param sequence the sequence number among the producer's batches for this queue, starting at 1
-     * @param idSeconds the time part of the message IDs; see {@link MessageIdFormatter#seconds}
-     * @param idCounter the counter in the first message's ID, which increases by one for each message
+     * @param messageIdSeconds the time part of the message IDs; see {@link MessageIdFormatter#toMessageIdSeconds}
+     * @param messageIdCounter the counter in the first message's ID, which increases by one for each message
      */
     public record HeaderFields(
-            int queueId, long producer, long sequence, long bornMillis, int idSeconds, int idCounter) {}
+            int queueId, long producerId, long sequence, long bornMillis, int messageIdSeconds, int messageIdCounter) {}
 
     /** Encodes the batch without compression. No message may be added afterward. */
     public SealedBatch seal(HeaderFields header) {
@@ -215,7 +215,7 @@ public final class CompactBatchBuilder {
         if (count == 0) {
             throw new IllegalStateException("an empty batch");
         }
-        boolean waits = isPending();
+        boolean waits = hasDelayedOrHalfMessages();
         if (waits && times.count() != count) {
             throw new IllegalStateException(times.count() + " times for " + count + " messages");
         }
@@ -230,36 +230,36 @@ public final class CompactBatchBuilder {
                 storedBytes = compressed.length;
             }
         }
-        if (!lengthsDiffer && lengths.size == 0) {
-            lengths.writeVarint(uniformLength);
+        if (!lengthsDiffer && bodyLengths.size == 0) {
+            bodyLengths.writeVarint(uniformBodyLength);
         }
         int metaBytes = ProtoBuffer.varintBytes(bornHost.length)
                 + bornHost.length
-                + ProtoBuffer.varintBytes(lengths.size)
-                + lengths.size
+                + ProtoBuffer.varintBytes(bodyLengths.size)
+                + bodyLengths.size
                 + attributes.size
                 + times.sizeBytes();
         ProtoBuffer head = new ProtoBuffer(CompactBatch.HEADER_BYTES + metaBytes);
         head.size = CompactBatch.HEADER_BYTES;
         head.writeVarint(bornHost.length);
         head.writeRaw(bornHost, bornHost.length);
-        head.writeVarint(lengths.size);
-        head.writeRaw(lengths.bytes, lengths.size);
+        head.writeVarint(bodyLengths.size);
+        head.writeRaw(bodyLengths.bytes, bodyLengths.size);
         head.writeRaw(attributes.bytes, attributes.size);
         times.writeTo(ByteBuffer.wrap(head.bytes).position(head.size));
         int flags = (lengthsDiffer ? 0 : CompactBatch.FLAG_UNIFORM_LENGTH)
                 | (hasAttributes ? CompactBatch.FLAG_ATTRIBUTES : 0)
-                | (hasMessageGroups ? CompactBatch.FLAG_GROUPS : 0)
+                | (hasMessageGroups ? CompactBatch.FLAG_MESSAGE_GROUPS : 0)
                 | (waits ? CompactBatch.FLAG_DUE_TIMES : 0);
         ByteBuffer header = ByteBuffer.wrap(head.bytes);
         header.put(0, CompactBatch.TYPE_BYTE)
                 .put(1, CompactBatch.minVersionFor(flags))
                 .putInt(CompactBatch.QUEUE_ID_POS, labels.queueId)
-                .putLong(CompactBatch.PRODUCER_POS, labels.producer)
+                .putLong(CompactBatch.PRODUCER_POS, labels.producerId)
                 .putLong(CompactBatch.SEQUENCE_POS, labels.sequence)
                 .putLong(CompactBatch.BORN_TIME_POS, labels.bornMillis)
-                .putInt(CompactBatch.ID_SECONDS_POS, labels.idSeconds)
-                .putInt(CompactBatch.ID_COUNTER_POS, labels.idCounter)
+                .putInt(CompactBatch.MESSAGE_ID_SECONDS_POS, labels.messageIdSeconds)
+                .putInt(CompactBatch.MESSAGE_ID_COUNTER_POS, labels.messageIdCounter)
                 .putInt(CompactBatch.COUNT_POS, count)
                 .put(CompactBatch.FLAGS_POS, (byte) flags)
                 .put(CompactBatch.CODEC_POS, codec.code())
@@ -276,19 +276,19 @@ public final class CompactBatchBuilder {
     /**
      * An encoded batch in two arrays, so that the message bodies need not be copied behind the header.
      *
-     * @param head everything before the bodies: the header and the metadata section
+     * @param headerAndMetadata everything before the bodies: the header and the metadata section
      * @param bodies an array that starts with the possibly compressed bodies
      */
     @SuppressWarnings("ArrayRecordComponent") // The arrays are not copied, and instances are never compared.
-    public record SealedBatch(byte[] head, byte[] bodies, int bodiesBytes) {
+    public record SealedBatch(byte[] headerAndMetadata, byte[] bodies, int bodiesBytes) {
 
         public int sizeBytes() {
-            return head.length + bodiesBytes;
+            return headerAndMetadata.length + bodiesBytes;
         }
 
         public ByteBuffer toByteBuffer() {
             return ByteBuffer.allocate(sizeBytes())
-                    .put(head)
+                    .put(headerAndMetadata)
                     .put(bodies, 0, bodiesBytes)
                     .flip();
         }
@@ -318,14 +318,14 @@ public final class CompactBatchBuilder {
             bytes[size++] = (byte) rest;
         }
 
-        void text(int field, String text) {
+        void writeStringField(int field, String text) {
             byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
             writeVarint(field << 3 | 2);
             writeVarint(utf8.length);
             writeRaw(utf8, utf8.length);
         }
 
-        void field(int field, ProtoBuffer content) {
+        void writeNestedField(int field, ProtoBuffer content) {
             writeVarint(field << 3 | 2);
             writeSection(content);
         }

@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 public final class CompactBatchCursor {
 
     private final int count;
-    private final int uniformLength;
-    private final VarintReader lengths;
+    private final int uniformBodyLength;
+    private final VarintReader bodyLengths;
     private final VarintReader attributes;
     private final boolean hasAttributes;
 
@@ -20,8 +20,8 @@ public final class CompactBatchCursor {
     private int bodyLength;
     private int propertiesPosition;
     private int propertiesLength;
-    private int systemPosition;
-    private int systemLength;
+    private int systemPropertiesPosition;
+    private int systemPropertiesLength;
 
     CompactBatchCursor(CompactBatch batch) {
         ByteBuffer bytes = batch.bytes();
@@ -29,16 +29,16 @@ public final class CompactBatchCursor {
         meta.skip(meta.next());
         int lengthsEnd = meta.sectionEnd(meta.next());
         this.count = batch.count();
-        this.lengths = meta;
-        this.uniformLength = batch.hasUniformLengths() ? meta.next() : -1;
+        this.bodyLengths = meta;
+        this.uniformBodyLength = batch.hasUniformLengths() ? meta.next() : -1;
         this.hasAttributes = batch.hasAttributes();
         this.attributes = new VarintReader(bytes, lengthsEnd, batch.bodiesPosition());
     }
 
     private CompactBatchCursor(CompactBatchCursor other) {
         count = other.count;
-        uniformLength = other.uniformLength;
-        lengths = other.lengths.copy();
+        uniformBodyLength = other.uniformBodyLength;
+        bodyLengths = other.bodyLengths.copy();
         attributes = other.attributes.copy();
         hasAttributes = other.hasAttributes;
         ordinal = other.ordinal;
@@ -46,8 +46,8 @@ public final class CompactBatchCursor {
         bodyLength = other.bodyLength;
         propertiesPosition = other.propertiesPosition;
         propertiesLength = other.propertiesLength;
-        systemPosition = other.systemPosition;
-        systemLength = other.systemLength;
+        systemPropertiesPosition = other.systemPropertiesPosition;
+        systemPropertiesLength = other.systemPropertiesLength;
     }
 
     /** Returns an independent cursor at the same message. */
@@ -62,14 +62,14 @@ public final class CompactBatchCursor {
         }
         ordinal++;
         bodyPosition += bodyLength;
-        bodyLength = uniformLength >= 0 ? uniformLength : lengths.next();
+        bodyLength = uniformBodyLength >= 0 ? uniformBodyLength : bodyLengths.next();
         if (hasAttributes) {
             propertiesLength = attributes.next();
             propertiesPosition = attributes.position();
             attributes.skip(propertiesLength);
-            systemLength = attributes.next();
-            systemPosition = attributes.position();
-            attributes.skip(systemLength);
+            systemPropertiesLength = attributes.next();
+            systemPropertiesPosition = attributes.position();
+            attributes.skip(systemPropertiesLength);
         }
         return true;
     }
@@ -83,10 +83,10 @@ public final class CompactBatchCursor {
         if (target < ordinal || target < 0 || target >= count) {
             throw new IllegalArgumentException("message " + target + " of " + count + " after " + ordinal);
         }
-        if (uniformLength >= 0 && !hasAttributes) {
+        if (uniformBodyLength >= 0 && !hasAttributes) {
             ordinal = target;
-            bodyPosition = target * uniformLength;
-            bodyLength = uniformLength;
+            bodyPosition = target * uniformBodyLength;
+            bodyLength = uniformBodyLength;
             return;
         }
         while (ordinal < target) {
@@ -123,11 +123,11 @@ public final class CompactBatchCursor {
      * Returns the position in the encoded batch of the current message's tag, keys and message group, in protobuf
      * encoding. The result is undefined if the message has none of them.
      */
-    public int systemPosition() {
-        return systemPosition;
+    public int systemPropertiesPosition() {
+        return systemPropertiesPosition;
     }
 
-    public int systemLength() {
-        return systemLength;
+    public int systemPropertiesLength() {
+        return systemPropertiesLength;
     }
 }

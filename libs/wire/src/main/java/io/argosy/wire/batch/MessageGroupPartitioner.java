@@ -19,7 +19,7 @@ public final class MessageGroupPartitioner {
      * The protobuf number of a varint field that Argosy adds to {@code SendMessageResponse}. The field tells the
      * producer over how many queues a FIFO topic spreads its ordering keys (message groups).
      */
-    public static final int FIELD_NUMBER = 1001;
+    public static final int QUEUE_COUNT_FIELD_NUMBER = 1001;
 
     private MessageGroupPartitioner() {}
 
@@ -37,7 +37,7 @@ public final class MessageGroupPartitioner {
      * send response. Returns 0 if the response does not report it.
      */
     public static int queueCountIn(SendMessageResponse response) {
-        UnknownFieldSet.Field field = response.getUnknownFields().getField(FIELD_NUMBER);
+        UnknownFieldSet.Field field = response.getUnknownFields().getField(QUEUE_COUNT_FIELD_NUMBER);
         List<Long> told = field.getVarintList();
         return told.isEmpty() ? 0 : Math.max(0, told.get(0).intValue());
     }

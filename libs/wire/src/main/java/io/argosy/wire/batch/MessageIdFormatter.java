@@ -21,7 +21,7 @@ public final class MessageIdFormatter {
     private MessageIdFormatter() {}
 
     /** Converts epoch milliseconds to the seconds field of a message ID. */
-    public static int seconds(long epochMillis) {
+    public static int toMessageIdSeconds(long epochMillis) {
         return (int) (Math.floorDiv(epochMillis, 1000L) - EPOCH_SECONDS);
     }
 
@@ -40,7 +40,7 @@ public final class MessageIdFormatter {
         writeHex(counter, target, at + 26);
     }
 
-    public static String text(long producer, int seconds, int counter) {
+    public static String format(long producer, int seconds, int counter) {
         byte[] digits = new byte[LENGTH];
         write(producer, seconds, counter, digits, 0);
         return new String(digits, StandardCharsets.ISO_8859_1);

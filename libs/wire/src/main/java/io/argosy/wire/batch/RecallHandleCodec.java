@@ -18,16 +18,16 @@ public final class RecallHandleCodec {
 
     public static final byte VERSION = 1;
 
-    private static final int TICKET_POSITION = 13;
+    private static final int DELAYED_MESSAGE_TICKET_POSITION = 13;
 
     private RecallHandleCodec() {}
 
     /** Extracts the number by which the broker identifies a delayed message from a broker's recall handle. */
-    public static long ticket(String text) {
-        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)).getLong(TICKET_POSITION);
+    public static long decodeDelayedMessageTicket(String text) {
+        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)).getLong(DELAYED_MESSAGE_TICKET_POSITION);
     }
 
-    public static String text(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
+    public static String encode(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
         byte[] group = brokerGroup.getBytes(UTF_8);
         byte[] id = messageId.getBytes(UTF_8);
         ByteBuffer bytes = ByteBuffer.allocate(22 + group.length + id.length + 4);

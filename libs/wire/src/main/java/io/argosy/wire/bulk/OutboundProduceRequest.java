@@ -18,12 +18,12 @@ import java.util.List;
  */
 public final class OutboundProduceRequest {
 
-    private final byte[] head;
+    private final byte[] encodedPrefix;
     private final List<Part> parts;
     private final int sizeBytes;
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    private record Part(byte[] head, SealedBatch batch) {}
+    private record Part(byte[] encodedPrefix, SealedBatch batch) {}
 
     /**
      * Creates a request that sends the batches to one topic.
@@ -32,7 +32,7 @@ public final class OutboundProduceRequest {
      */
     public OutboundProduceRequest(long correlation, String topic, List<SealedBatch> batches) {
         byte[] name = topic.getBytes(StandardCharsets.UTF_8);
-        this.head = toBytes(
+        this.encodedPrefix = toBytes(
                 CodedOutputStream.computeUInt64Size(ProduceRequest.CORRELATION_FIELD_NUMBER, correlation)
                         + CodedOutputStream.computeByteArraySize(ProduceRequest.TOPIC_FIELD_NUMBER, name),
                 out -> {
@@ -40,7 +40,7 @@ public final class OutboundProduceRequest {
                     out.writeByteArray(ProduceRequest.TOPIC_FIELD_NUMBER, name);
                 });
         this.parts = new ArrayList<>(batches.size());
-        int size = head.length;
+        int size = encodedPrefix.length;
         for (SealedBatch batch : batches) {
             byte[] field = toBytes(
                     CodedOutputStream.computeTagSize(ProduceRequest.BATCHES_FIELD_NUMBER)
@@ -76,10 +76,10 @@ public final class OutboundProduceRequest {
     }
 
     private void writeTo(OutputStream target) throws IOException {
-        target.write(head);
+        target.write(encodedPrefix);
         for (Part part : parts) {
-            target.write(part.head);
-            target.write(part.batch.head());
+            target.write(part.encodedPrefix);
+            target.write(part.batch.headerAndMetadata());
             target.write(part.batch.bodies(), 0, part.batch.bodiesBytes());
         }
     }

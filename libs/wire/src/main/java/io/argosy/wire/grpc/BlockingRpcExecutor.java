@@ -42,23 +42,23 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     }
 
     private final ThreadPoolExecutor threads;
-    private final int queuedMax;
+    private final int queuedTasksMax;
     private final int threadsPerCaller;
     private final Map<String, CallerQueue> queuesByCaller = new HashMap<>();
-    private final String rejection;
+    private final String rejectionMessage;
 
     /**
      * Creates a pool of {@code count} threads.
      *
      * @param name the prefix of the thread names
-     * @param queuedMax the maximum number of queued calls; further calls are rejected
+     * @param queuedTasksMax the maximum number of queued calls; further calls are rejected
      */
-    public BlockingRpcExecutor(String name, int count, int queuedMax) {
-        this.queuedMax = queuedMax;
+    public BlockingRpcExecutor(String name, int count, int queuedTasksMax) {
+        this.queuedTasksMax = queuedTasksMax;
         this.threadsPerCaller = Math.max(1, count / 2);
-        threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(queuedMax));
-        rejection = count + " calls are in flight and " + queuedMax + (queuedMax == 1 ? " waits" : " wait")
-                + ": nothing was done, try again in a moment";
+        threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(queuedTasksMax));
+        rejectionMessage = count + " calls are in flight and " + queuedTasksMax
+                + (queuedTasksMax == 1 ? " waits" : " wait") + ": nothing was done, try again in a moment";
     }
 
     /**
@@ -86,7 +86,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
                 try {
                     execute(CALLER.get(), Context.current().wrap(() -> serve(call, super::onHalfClose)));
                 } catch (RejectedExecutionException e) {
-                    call.close(Status.RESOURCE_EXHAUSTED.withDescription(rejection), new Metadata());
+                    call.close(Status.RESOURCE_EXHAUSTED.withDescription(rejectionMessage), new Metadata());
                 }
             }
         };
@@ -110,7 +110,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
         synchronized (queuesByCaller) {
             CallerQueue own = queuesByCaller.getOrDefault(caller, new CallerQueue());
             if (own.runningTasks == threadsPerCaller) {
-                if (own.queuedTasks.size() == queuedMax) {
+                if (own.queuedTasks.size() == queuedTasksMax) {
                     throw new RejectedExecutionException();
                 }
                 own.queuedTasks.add(task);

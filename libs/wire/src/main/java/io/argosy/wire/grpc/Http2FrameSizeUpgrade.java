@@ -28,7 +28,7 @@ public final class Http2FrameSizeUpgrade {
      * Socket reads shorter than this are copied into one buffer, so that a slow sender cannot make the server retain a
      * whole read buffer for each byte.
      */
-    private static final int UNCOPIED_BYTES_MIN = 4 << 10;
+    private static final int ZERO_COPY_READ_BYTES_MIN = 4 << 10;
 
     private static final int DEFAULT_READ_BYTES_MAX = 64 << 10;
 
@@ -36,7 +36,7 @@ public final class Http2FrameSizeUpgrade {
     private final Http2ConnectionHandler http2;
 
     // Only the connection's thread uses these fields.
-    private AdaptiveCalculator readBytes = readsOfAtMost(DEFAULT_READ_BYTES_MAX);
+    private AdaptiveCalculator readSizeCalculator = newReadSizeCalculator(DEFAULT_READ_BYTES_MAX);
     private boolean enabled;
 
     private Http2FrameSizeUpgrade(Channel channel, Http2ConnectionHandler http2) {
@@ -65,8 +65,8 @@ public final class Http2FrameSizeUpgrade {
                 return;
             }
             enabled = true;
-            readBytes = readsOfAtMost(FRAME_BYTES);
-            http2.setCumulator(new AdaptiveCumulator(UNCOPIED_BYTES_MIN));
+            readSizeCalculator = newReadSizeCalculator(FRAME_BYTES);
+            http2.setCumulator(new AdaptiveCumulator(ZERO_COPY_READ_BYTES_MIN));
             // gRPC has no option for the frame size, but HTTP/2 allows a further SETTINGS frame at any time.
             var unused = http2.encoder()
                     .writeSettings(context, new Http2Settings().maxFrameSize(FRAME_BYTES), context.newPromise());
@@ -74,7 +74,7 @@ public final class Http2FrameSizeUpgrade {
         });
     }
 
-    private static AdaptiveCalculator readsOfAtMost(int bytesMax) {
+    private static AdaptiveCalculator newReadSizeCalculator(int bytesMax) {
         return new AdaptiveCalculator(64, 2 << 10, bytesMax);
     }
 
@@ -94,20 +94,20 @@ public final class Http2FrameSizeUpgrade {
             return new MaxMessageHandle() {
                 @Override
                 public int guess() {
-                    return readBytes.nextSize();
+                    return readSizeCalculator.nextSize();
                 }
 
                 @Override
                 public void lastBytesRead(int bytes) {
                     if (bytes == attemptedBytesRead()) {
-                        readBytes.record(bytes);
+                        readSizeCalculator.record(bytes);
                     }
                     super.lastBytesRead(bytes);
                 }
 
                 @Override
                 public void readComplete() {
-                    readBytes.record(totalBytesRead());
+                    readSizeCalculator.record(totalBytesRead());
                 }
             };
         }

@@ -21,21 +21,21 @@ public final class MarshallerOverrides {
      * Returns a copy of the gRPC method that parses requests and responses without copying their bytes fields
      * ({@link AliasingMarshaller}). Callers should cache the result.
      */
-    public static <Q, A> MethodDescriptor<Q, A> aliasing(MethodDescriptor<Q, A> method) {
+    public static <Q, A> MethodDescriptor<Q, A> withAliasingMarshaller(MethodDescriptor<Q, A> method) {
         return method.toBuilder(
-                        aliasing(method.getRequestMarshaller(), method),
-                        aliasing(method.getResponseMarshaller(), method))
+                        withAliasingMarshaller(method.getRequestMarshaller(), method),
+                        withAliasingMarshaller(method.getResponseMarshaller(), method))
                 .build();
     }
 
     /** Returns a copy of the method whose requests and responses are unparsed bytes. Callers should cache it. */
-    public static MethodDescriptor<ByteString, ByteString> raw(MethodDescriptor<?, ?> method) {
+    public static MethodDescriptor<ByteString, ByteString> withRawBytesMarshaller(MethodDescriptor<?, ?> method) {
         return method.toBuilder(RawBytesMarshaller.INSTANCE, RawBytesMarshaller.INSTANCE)
                 .build();
     }
 
     /** Returns a copy of the service that parses without copying bytes fields ({@link AliasingMarshaller}). */
-    public static ServerServiceDefinition aliasing(ServerServiceDefinition service) {
+    public static ServerServiceDefinition withAliasingMarshaller(ServerServiceDefinition service) {
         return withRawMethods(service, Map.of());
     }
 
@@ -52,8 +52,9 @@ public final class MarshallerOverrides {
         var methods = service.getMethods().stream()
                 .map(method -> rawHandlers.containsKey(method.getMethodDescriptor())
                         ? ServerMethodDefinition.create(
-                                raw(method.getMethodDescriptor()), rawHandlers.get(method.getMethodDescriptor()))
-                        : aliasing(method))
+                                withRawBytesMarshaller(method.getMethodDescriptor()),
+                                rawHandlers.get(method.getMethodDescriptor()))
+                        : withAliasingMarshaller(method))
                 .toList();
         for (MethodDescriptor<?, ?> method : rawHandlers.keySet()) {
             if (service.getMethod(method.getFullMethodName()) == null) {
@@ -75,12 +76,13 @@ public final class MarshallerOverrides {
         return rebound.build();
     }
 
-    private static <Q, A> ServerMethodDefinition<Q, A> aliasing(ServerMethodDefinition<Q, A> method) {
-        return ServerMethodDefinition.create(aliasing(method.getMethodDescriptor()), method.getServerCallHandler());
+    private static <Q, A> ServerMethodDefinition<Q, A> withAliasingMarshaller(ServerMethodDefinition<Q, A> method) {
+        return ServerMethodDefinition.create(
+                withAliasingMarshaller(method.getMethodDescriptor()), method.getServerCallHandler());
     }
 
     @SuppressWarnings("unchecked") // The prototype is an instance of the marshaller's message class.
-    private static <T> Marshaller<T> aliasing(Marshaller<T> marshaller, MethodDescriptor<?, ?> method) {
+    private static <T> Marshaller<T> withAliasingMarshaller(Marshaller<T> marshaller, MethodDescriptor<?, ?> method) {
         if (marshaller instanceof PrototypeMarshaller<T> known
                 && known.getMessagePrototype() instanceof Message prototype) {
             return (Marshaller<T>) new AliasingMarshaller<>(prototype);

@@ -29,7 +29,7 @@ public final class PeerEndpoints {
      * The shortest interval at which a server allows keepalive pings. It is half of the interval that clients use, to
      * allow for clock drift, because a gRPC server closes a connection after the third early ping.
      */
-    public static final long PERMITTED_PING_SECONDS = KEEP_ALIVE_SECONDS / 2;
+    public static final long PERMITTED_PING_INTERVAL_SECONDS = KEEP_ALIVE_SECONDS / 2;
 
     private PeerEndpoints() {}
 
@@ -39,12 +39,12 @@ public final class PeerEndpoints {
      *
      * @param inboundBytesMax the maximum size of a received message
      */
-    public static NettyServerBuilder listener(InetSocketAddress listen, int inboundBytesMax) {
+    public static NettyServerBuilder serverBuilder(InetSocketAddress listen, int inboundBytesMax) {
         return NetworkBuffers.configure(NettyServerBuilder.forAddress(listen))
                 .directExecutor()
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(inboundBytesMax)
-                .permitKeepAliveTime(PERMITTED_PING_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveTime(PERMITTED_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
@@ -84,7 +84,7 @@ public final class PeerEndpoints {
      *
      * @param inboundBytesMax the maximum size of a received message
      */
-    public static NettyChannelBuilder channel(InetSocketAddress peer, int inboundBytesMax) {
+    public static NettyChannelBuilder channelBuilder(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder builder = peer.isUnresolved()
                 ? UnderscoreHostChannels.builderFor(peer.getHostString(), peer.getPort())
                 : NettyChannelBuilder.forAddress(peer);

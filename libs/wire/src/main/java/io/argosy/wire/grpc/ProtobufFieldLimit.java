@@ -47,8 +47,8 @@ public final class ProtobufFieldLimit {
         }
         Counter counter = new Counter(request.newCodedInput());
         try {
-            counter.count(type, 0);
-            return counter.fields > FIELDS_MAX;
+            counter.countFields(type, 0);
+            return counter.fieldCount > FIELDS_MAX;
         } catch (IOException malformed) {
             return false; // Leave the error to the parser, which stops at the same byte, still within the limit.
         }
@@ -111,7 +111,7 @@ public final class ProtobufFieldLimit {
     private static final class Counter {
 
         private final CodedInputStream in;
-        private long fields;
+        private long fieldCount;
 
         Counter(CodedInputStream in) {
             this.in = in;
@@ -122,11 +122,11 @@ public final class ProtobufFieldLimit {
          *
          * @param type the message type, or null inside a protobuf group, whose fields all count as unknown
          */
-        void count(@Nullable Descriptor type, int depth) throws IOException {
+        void countFields(@Nullable Descriptor type, int depth) throws IOException {
             if (depth > DEPTH_MAX) {
                 throw new IOException("messages are nested too deeply");
             }
-            while (fields <= FIELDS_MAX) {
+            while (fieldCount <= FIELDS_MAX) {
                 int tag = in.readTag();
                 int wireType = WireFormat.getTagWireType(tag);
                 if (tag == 0 || wireType == WireFormat.WIRETYPE_END_GROUP) {
@@ -134,18 +134,18 @@ public final class ProtobufFieldLimit {
                 }
                 FieldDescriptor field = type == null ? null : type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
                 if (wireType == WireFormat.WIRETYPE_START_GROUP) {
-                    fields += UNKNOWN_FIELD_WEIGHT;
-                    count(null, depth + 1);
+                    fieldCount += UNKNOWN_FIELD_WEIGHT;
+                    countFields(null, depth + 1);
                 } else if (field == null || wireType != field.getLiteType().getWireType()) {
-                    fields += UNKNOWN_FIELD_WEIGHT; // A packed repeated field is counted here too.
+                    fieldCount += UNKNOWN_FIELD_WEIGHT; // A packed repeated field is counted here too.
                     in.skipField(tag);
                 } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                    fields++;
+                    fieldCount++;
                     int outer = in.pushLimit(in.readRawVarint32());
-                    count(field.getMessageType(), depth + 1);
+                    countFields(field.getMessageType(), depth + 1);
                     in.popLimit(outer);
                 } else {
-                    fields += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? 1 : 0;
+                    fieldCount += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? 1 : 0;
                     in.skipField(tag);
                 }
             }

@@ -38,7 +38,7 @@ public final class DeadLetterProperties {
      * The property that counts how often the message was redriven (republished from the dead-letter queue). A
      * dead-letter message with this property has failed again after a redrive.
      */
-    public static final String REDRIVES = "DLQ_RETURNS";
+    public static final String REDRIVE_COUNT = "DLQ_RETURNS";
 
     /** The properties that identify the origin of a dead-letter message. */
     public static final Set<String> ORIGIN_PROPERTIES =

@@ -7,13 +7,13 @@ public final class HostPortFormat {
 
     private HostPortFormat() {}
 
-    public static String text(String host, int port) {
+    public static String format(String host, int port) {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
     }
 
     /** Formats the address with its original host string, without a DNS lookup. */
-    public static String text(InetSocketAddress address) {
-        return text(address.getHostString(), address.getPort());
+    public static String format(InetSocketAddress address) {
+        return format(address.getHostString(), address.getPort());
     }
 
     /** Returns the text before the port, including any brackets, or an empty string if there is no port. */
@@ -26,7 +26,7 @@ public final class HostPortFormat {
      *
      * @throws IllegalArgumentException if the text is not {@code host:port}
      */
-    public static InetSocketAddress unresolved(String text) {
+    public static InetSocketAddress parseUnresolved(String text) {
         int colon = text.lastIndexOf(':');
         String host = host(text);
         if (host.startsWith("[") && host.endsWith("]")) {

@@ -79,7 +79,7 @@ public final class MessageAttributeRules {
         }
     }
 
-    public static Optional<Violation> tag(String tag) {
+    public static Optional<Violation> checkTag(String tag) {
         if (tag.isBlank()) {
             return violation(Code.ILLEGAL_MESSAGE_TAG, "the tag is blank");
         }
@@ -92,7 +92,7 @@ public final class MessageAttributeRules {
         return Optional.empty();
     }
 
-    public static Optional<Violation> key(String key) {
+    public static Optional<Violation> checkKey(String key) {
         return key.isBlank() || hasControlCharacter(key)
                 ? violation(Code.ILLEGAL_MESSAGE_KEY, "a message key is blank or contains a control character")
                 : Optional.empty();

@@ -18,12 +18,12 @@ public final class Namespaces {
     private static final char SEPARATOR = '%';
 
     /** A namespace and a topic together must fit in {@link ResourceNames#TOPIC_CHARS_MAX} characters. */
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,100}");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9_-]{1,100}");
 
-    private final Set<String> isolated;
+    private final Set<String> isolatedNamespaces;
 
-    private Namespaces(Set<String> isolated) {
-        this.isolated = isolated;
+    private Namespaces(Set<String> isolatedNamespaces) {
+        this.isolatedNamespaces = isolatedNamespaces;
     }
 
     public static Namespaces of(Collection<String> namespace) {
@@ -32,19 +32,19 @@ public final class Namespaces {
 
     /** Returns why the namespace name is invalid, or empty if it is valid. */
     public static Optional<String> nameProblem(String name) {
-        return NAME.matcher(name).matches()
+        return NAME_PATTERN.matcher(name).matches()
                 ? Optional.empty()
                 : Optional.of(
                         "'" + name + "' is not a valid namespace name: use 1 to 100 letters, digits, '_' and '-'");
     }
 
     public boolean isEmpty() {
-        return isolated.isEmpty();
+        return isolatedNamespaces.isEmpty();
     }
 
     /** Returns the namespace if it has its own topics and consumer groups, and otherwise an empty string. */
     public String isolated(String namespace) {
-        return isolated.contains(namespace) ? namespace : "";
+        return isolatedNamespaces.contains(namespace) ? namespace : "";
     }
 
     /**

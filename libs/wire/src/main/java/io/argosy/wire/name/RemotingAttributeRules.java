@@ -21,15 +21,15 @@ public final class RemotingAttributeRules {
      * The property size limit for messages sent to a retry topic. It is higher, because a consumer resends a failed
      * message together with the properties that the broker added on delivery.
      */
-    private static final int RETRY_BYTES_MAX = 32 << 10;
+    private static final int RETRY_TOPIC_BYTES_MAX = 32 << 10;
 
     private RemotingAttributeRules() {}
 
-    public static Optional<Violation> tag(String tag) {
+    public static Optional<Violation> checkTag(String tag) {
         return checkCharacters(tag, Code.ILLEGAL_MESSAGE_TAG, "the tag");
     }
 
-    public static Optional<Violation> key(String key) {
+    public static Optional<Violation> checkKey(String key) {
         return checkCharacters(key, Code.ILLEGAL_MESSAGE_KEY, "a message key");
     }
 
@@ -38,8 +38,8 @@ public final class RemotingAttributeRules {
      *
      * @param bytes the UTF-8 size of the properties, tag and keys
      */
-    public static Optional<Violation> size(String topic, long bytes) {
-        int max = ResourceNames.isRetryTopic(topic) ? RETRY_BYTES_MAX : BYTES_MAX;
+    public static Optional<Violation> checkSize(String topic, long bytes) {
+        int max = ResourceNames.isRetryTopic(topic) ? RETRY_TOPIC_BYTES_MAX : BYTES_MAX;
         return bytes > max
                 ? Optional.of(new Violation(
                         Code.MESSAGE_PROPERTIES_TOO_LARGE,

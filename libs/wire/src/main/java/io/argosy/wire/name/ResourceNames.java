@@ -22,7 +22,7 @@ public final class ResourceNames {
     public static final String RETRY_PREFIX = "%RETRY%";
 
     /** The consumer group names that the Argosy CLI and RocketMQ's tools use to browse a topic. */
-    private static final Set<String> TOOL_GROUPS = Set.of("argosy-cli-reader", "TOOLS_CONSUMER");
+    private static final Set<String> TOOL_CONSUMER_GROUPS = Set.of("argosy-cli-reader", "TOOLS_CONSUMER");
 
     private static final Set<String> SYSTEM_TOPICS = Set.of(
             "TBW102",
@@ -36,8 +36,8 @@ public final class ResourceNames {
     private ResourceNames() {}
 
     /** Returns why the topic name is invalid, as the text of an ILLEGAL_TOPIC status, or empty if it is valid. */
-    public static Optional<String> topicProblem(String name) {
-        Optional<String> problem = problem("topic", name, TOPIC_CHARS_MAX);
+    public static Optional<String> topicNameError(String name) {
+        Optional<String> problem = nameError("topic", name, TOPIC_CHARS_MAX);
         if (problem.isEmpty() && isSystemTopic(name)) {
             return Optional.of("topic " + name + " is reserved for the system");
         }
@@ -45,8 +45,8 @@ public final class ResourceNames {
     }
 
     /** Returns the text of an ILLEGAL_CONSUMER_GROUP status, or empty if the name is valid. */
-    public static Optional<String> groupProblem(String name) {
-        Optional<String> problem = problem("consumer group", name, GROUP_CHARS_MAX);
+    public static Optional<String> groupNameError(String name) {
+        Optional<String> problem = nameError("consumer group", name, GROUP_CHARS_MAX);
         if (problem.isEmpty() && name.startsWith("CID_RMQ_SYS_")) {
             return Optional.of("consumer group " + name + " is reserved for the system");
         }
@@ -69,28 +69,28 @@ public final class ResourceNames {
     /** Returns whether the name is that of a consumer group's dead-letter topic. */
     public static boolean isDlqTopic(String topic) {
         return topic.startsWith(DEAD_LETTER_PREFIX)
-                && groupProblem(topic.substring(DEAD_LETTER_PREFIX.length())).isEmpty();
+                && groupNameError(topic.substring(DEAD_LETTER_PREFIX.length())).isEmpty();
     }
 
     /** Returns whether the name is that of a consumer group's retry topic, which remoting consumers use. */
     public static boolean isRetryTopic(String topic) {
         return topic.startsWith(RETRY_PREFIX)
-                && groupProblem(topic.substring(RETRY_PREFIX.length())).isEmpty();
+                && groupNameError(topic.substring(RETRY_PREFIX.length())).isEmpty();
     }
 
     /**
      * Returns whether admin tools use this consumer group name to browse topics. A republished dead-letter message is
      * normally visible to only one consumer group, but these tools see it too.
      */
-    public static boolean isToolGroup(String group) {
-        return TOOL_GROUPS.contains(group);
+    public static boolean isToolConsumerGroup(String group) {
+        return TOOL_CONSUMER_GROUPS.contains(group);
     }
 
     private static boolean isSystemTopic(String name) {
         return name.startsWith("rmq_sys_") || name.startsWith("RMQ_SYS_") || SYSTEM_TOPICS.contains(name);
     }
 
-    private static Optional<String> problem(String what, String name, int charsMax) {
+    private static Optional<String> nameError(String what, String name, int charsMax) {
         if (name.isBlank()) {
             return Optional.of(what + " must not be blank");
         }

@@ -41,19 +41,19 @@ public record ClientHeaders(
     /** Clients build their ID from a host name of up to 253 characters and a few numbers. */
     public static final int CLIENT_ID_CHARS_MAX = 512;
 
-    public static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
-    public static final Metadata.Key<String> LANGUAGE = key("x-mq-language");
-    public static final Metadata.Key<String> CLIENT_VERSION = key("x-mq-client-version");
-    public static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
-    private static final Metadata.Key<String> USER_AGENT = key("user-agent");
-    private static final Metadata.Key<String> REQUEST_ID = key("x-mq-request-id");
-    public static final Metadata.Key<String> AUTHORIZATION = key("authorization");
-    public static final Metadata.Key<String> DATE_TIME = key("x-mq-date-time");
+    public static final Metadata.Key<String> CLIENT_ID = headerKey("x-mq-client-id");
+    public static final Metadata.Key<String> LANGUAGE = headerKey("x-mq-language");
+    public static final Metadata.Key<String> CLIENT_VERSION = headerKey("x-mq-client-version");
+    public static final Metadata.Key<String> NAMESPACE = headerKey("x-mq-namespace");
+    private static final Metadata.Key<String> USER_AGENT = headerKey("user-agent");
+    private static final Metadata.Key<String> REQUEST_ID = headerKey("x-mq-request-id");
+    public static final Metadata.Key<String> AUTHORIZATION = headerKey("authorization");
+    public static final Metadata.Key<String> DATE_TIME = headerKey("x-mq-date-time");
     /**
      * The header with the user named in the client's TLS certificate. The server sets it when a call arrives, and
      * discards any value that a client sent.
      */
-    public static final Metadata.Key<String> CERTIFICATE_USER = key("x-argosy-certified-user");
+    public static final Metadata.Key<String> CERTIFICATE_USER = headerKey("x-argosy-certified-user");
 
     /** The header with the issue time of the client's TLS certificate. Only servers set it, never clients. */
     public static final Metadata.Key<Long> CERT_ISSUED_MILLIS =
@@ -87,13 +87,13 @@ public record ClientHeaders(
      * The header that marks a call as forwarded by another server of the cluster. The receiving server removes it if it
      * knows that the caller is not a server.
      */
-    public static final Metadata.Key<String> FORWARDED = key("x-argosy-passed-on");
+    public static final Metadata.Key<String> FORWARDED = headerKey("x-argosy-passed-on");
 
     /**
      * The header that is "true" if the client is on another machine; if it occurs several times, the last value
      * applies. A server adds it when such a call arrives, and never removes it.
      */
-    public static final Metadata.Key<String> REMOTE = key("x-argosy-elsewhere");
+    public static final Metadata.Key<String> REMOTE = headerKey("x-argosy-elsewhere");
 
     /**
      * The value of the {@link #FORWARDED} header if the original client of a forwarded call connected without TLS.
@@ -105,27 +105,27 @@ public record ClientHeaders(
      * The header of an admin request on a client port that names the replica that must respond. Behind a load balancer
      * the request can arrive at another replica, which then forwards it.
      */
-    public static final Metadata.Key<String> TARGET_REPLICA = key("x-argosy-replica");
+    public static final Metadata.Key<String> TARGET_REPLICA = headerKey("x-argosy-replica");
 
     /** The user agent of the original client of a forwarded call. */
-    private static final Metadata.Key<String> ORIGINAL_USER_AGENT = key("x-argosy-user-agent");
+    private static final Metadata.Key<String> ORIGINAL_USER_AGENT = headerKey("x-argosy-user-agent");
 
     public static ClientHeaders of(Metadata metadata) {
         return new ClientHeaders(
-                text(metadata, CLIENT_ID),
-                text(metadata, LANGUAGE),
-                text(metadata, CLIENT_VERSION),
-                text(metadata, NAMESPACE),
-                text(metadata, metadata.containsKey(ORIGINAL_USER_AGENT) ? ORIGINAL_USER_AGENT : USER_AGENT),
-                text(metadata, REQUEST_ID),
-                text(metadata, AUTHORIZATION),
-                text(metadata, DATE_TIME),
-                text(metadata, CERTIFICATE_USER),
-                millis(metadata, CERT_ISSUED_MILLIS),
-                millis(metadata, ARRIVAL_MILLIS),
+                stringHeader(metadata, CLIENT_ID),
+                stringHeader(metadata, LANGUAGE),
+                stringHeader(metadata, CLIENT_VERSION),
+                stringHeader(metadata, NAMESPACE),
+                stringHeader(metadata, metadata.containsKey(ORIGINAL_USER_AGENT) ? ORIGINAL_USER_AGENT : USER_AGENT),
+                stringHeader(metadata, REQUEST_ID),
+                stringHeader(metadata, AUTHORIZATION),
+                stringHeader(metadata, DATE_TIME),
+                stringHeader(metadata, CERTIFICATE_USER),
+                millisHeader(metadata, CERT_ISSUED_MILLIS),
+                millisHeader(metadata, ARRIVAL_MILLIS),
                 metadata.containsKey(FORWARDED),
-                text(metadata, FORWARDED).equals(PLAINTEXT),
-                Boolean.parseBoolean(text(metadata, REMOTE)));
+                stringHeader(metadata, FORWARDED).equals(PLAINTEXT),
+                Boolean.parseBoolean(stringHeader(metadata, REMOTE)));
     }
 
     /**
@@ -169,7 +169,7 @@ public record ClientHeaders(
     }
 
     /** Recognizes RocketMQ's Node.js client by its user agent, because its language header is not usable. */
-    public boolean node() {
+    public boolean isNodeJs() {
         return userAgent.startsWith("grpc-node-js");
     }
 
@@ -193,18 +193,18 @@ public record ClientHeaders(
         return userAgent.startsWith("argosy-client/");
     }
 
-    private static String text(Metadata metadata, Metadata.Key<String> key) {
+    private static String stringHeader(Metadata metadata, Metadata.Key<String> key) {
         String value = metadata.get(key);
         return value == null ? "" : value;
     }
 
-    private static long millis(Metadata metadata, Metadata.Key<Long> key) {
+    private static long millisHeader(Metadata metadata, Metadata.Key<Long> key) {
         Long value = metadata.get(key);
         return value == null ? 0 : value;
     }
 
     /** Returns the key of a header whose value is ASCII text. */
-    public static Metadata.Key<String> key(String name) {
+    public static Metadata.Key<String> headerKey(String name) {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 }

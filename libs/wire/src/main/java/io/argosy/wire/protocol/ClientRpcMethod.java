@@ -60,13 +60,13 @@ public final class ClientRpcMethod {
     public static final ClientRpcMethod SEND_TOGETHER = of(CallsGrpc.getSendTogetherMethod());
 
     private final MethodDescriptor<?, ?> descriptor;
-    private final Message request;
-    private final Message response;
+    private final Message requestPrototype;
+    private final Message responsePrototype;
 
     private ClientRpcMethod(MethodDescriptor<?, ?> descriptor) {
         this.descriptor = descriptor;
-        this.request = prototype(descriptor.getRequestMarshaller());
-        this.response = prototype(descriptor.getResponseMarshaller());
+        this.requestPrototype = prototype(descriptor.getRequestMarshaller());
+        this.responsePrototype = prototype(descriptor.getResponseMarshaller());
     }
 
     private static Message prototype(Marshaller<?> marshaller) {
@@ -74,7 +74,7 @@ public final class ClientRpcMethod {
     }
 
     private static ClientRpcMethod of(MethodDescriptor<?, ?> descriptor) {
-        return named(String.valueOf(descriptor.getBareMethodName())).orElseThrow();
+        return findByName(String.valueOf(descriptor.getBareMethodName())).orElseThrow();
     }
 
     public static Collection<ClientRpcMethod> all() {
@@ -82,7 +82,7 @@ public final class ClientRpcMethod {
     }
 
     /** Returns the method with the given name, which excludes the service name. */
-    public static Optional<ClientRpcMethod> named(String bareName) {
+    public static Optional<ClientRpcMethod> findByName(String bareName) {
         return Optional.ofNullable(METHODS_BY_NAME.get(bareName));
     }
 
@@ -105,11 +105,11 @@ public final class ClientRpcMethod {
      * the broker scans without parsing them into objects.
      */
     public boolean hasTooManyFields(ByteString bytes) {
-        return this != SEND_MESSAGE && ProtobufFieldLimit.isExceeded(request.getDescriptorForType(), bytes);
+        return this != SEND_MESSAGE && ProtobufFieldLimit.isExceeded(requestPrototype.getDescriptorForType(), bytes);
     }
 
     public Message parseRequest(ByteString bytes) throws InvalidProtocolBufferException {
-        return request.getParserForType().parseFrom(bytes);
+        return requestPrototype.getParserForType().parseFrom(bytes);
     }
 
     /**
@@ -118,16 +118,17 @@ public final class ClientRpcMethod {
      * @param rejected the rejected request, which may be malformed
      */
     public List<ByteString> errorResponse(Status status, ByteString rejected, Instant now) {
-        Message.Builder reply = response.newBuilderForType()
-                .setField(response.getDescriptorForType().findFieldByName("status"), status);
+        Message.Builder reply = responsePrototype
+                .newBuilderForType()
+                .setField(responsePrototype.getDescriptorForType().findFieldByName("status"), status);
         if (this == CHANGE_INVISIBLE_DURATION) {
             copyReceiptHandle(reply, hasTooManyFields(rejected) ? ByteString.EMPTY : rejected);
         }
         ByteString said = reply.build().toByteString();
-        return this == RECEIVE_MESSAGE ? List.of(said, deliveryResponse(now)) : List.of(said);
+        return this == RECEIVE_MESSAGE ? List.of(said, deliveryTimestampResponse(now)) : List.of(said);
     }
 
-    private static ByteString deliveryResponse(Instant now) {
+    private static ByteString deliveryTimestampResponse(Instant now) {
         return ReceiveMessageResponse.newBuilder()
                 .setDeliveryTimestamp(ProtoTimes.toProto(now))
                 .build()

@@ -18,7 +18,7 @@ public final class ConsumerFailureText {
     public static final int CHARS_MAX = 300;
 
     /**
-     * The maximum length of the result of {@link #kind}, which masks numbers so that similar errors get equal texts.
+     * The maximum length of the result of {@link #failureKindOf}, which masks numbers so that similar errors get equal texts.
      * The input was already truncated at {@link #CHARS_MAX}. Two similar errors with numbers of different lengths
      * therefore end at different words. Truncating again at this much shorter length removes that difference.
      */
@@ -28,7 +28,7 @@ public final class ConsumerFailureText {
      * The protobuf field number under which the failure text is added to a ChangeInvisibleDuration request. It is far
      * from the numbers that RocketMQ's protocol uses.
      */
-    private static final int FIELD_NUMBER = 7001;
+    private static final int PROTO_FIELD_NUMBER = 7001;
 
     /** The maximum number of causes to follow, because a cause chain can be cyclic. */
     private static final int CAUSES_MAX = 16;
@@ -41,25 +41,26 @@ public final class ConsumerFailureText {
      * The pattern of a number or ID to mask in a failure text: a UUID, or any word that contains a digit. UUIDs need
      * their own alternative because some of their parts may consist only of letters.
      */
-    private static final String NUMBER =
+    private static final String NUMBER_REGEX =
             "(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|[A-Za-z]*+\\d\\p{Alnum}*+)";
 
     /** Matches a path up to whitespace, a closing quote or bracket, a comma or a semicolon. */
-    private static final String PATH = "[^\\s)\\]>'\",;]++";
+    private static final String PATH_REGEX = "[^\\s)\\]>'\",;]++";
 
     /**
      * Matches the numbers to mask in an error text, including their sign and separators, as in dates and amounts.
      * Capture group 1 matches exception names, which stay unmasked even if they contain digits.
      */
-    private static final Pattern VARIABLE_PARTS = Pattern.compile(
-            "(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER + "(?:[-.,:/_]" + NUMBER + ")*)");
+    private static final Pattern VARIABLE_PARTS =
+            Pattern.compile("(?<!\\p{Alnum})(?:([A-Za-z][\\w.$]*(?:Exception|Error)\\b)|-?" + NUMBER_REGEX
+                    + "(?:[-.,:/_]" + NUMBER_REGEX + ")*)");
 
     /**
      * Matches the addresses to mask in an error text: an email address, the path of a URL, or an absolute file path.
      * Capture group 1 holds the URL up to the end of its host.
      */
     private static final Pattern ADDRESS = Pattern.compile("[\\p{IsLatin}\\d._%+-]++@[\\w-]++(?:\\.[\\w-]++)++"
-            + "|(://[^\\s/]*+/)" + PATH + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH);
+            + "|(://[^\\s/]*+/)" + PATH_REGEX + "|(?<![^\\s(\\['\"=])(?:/|[A-Za-z]:\\\\)" + PATH_REGEX);
 
     private ConsumerFailureText() {}
 
@@ -84,7 +85,7 @@ public final class ConsumerFailureText {
         if (!failure.isEmpty()) {
             request.setUnknownFields(UnknownFieldSet.newBuilder()
                     .addField(
-                            FIELD_NUMBER,
+                            PROTO_FIELD_NUMBER,
                             UnknownFieldSet.Field.newBuilder()
                                     .addLengthDelimited(ByteString.copyFromUtf8(failure))
                                     .build())
@@ -95,7 +96,7 @@ public final class ConsumerFailureText {
     /** Returns the request's failure text, sanitized and truncated, or an empty string if it has none. */
     public static String readFrom(ChangeInvisibleDurationRequest request) {
         List<ByteString> sent =
-                request.getUnknownFields().getField(FIELD_NUMBER).getLengthDelimitedList();
+                request.getUnknownFields().getField(PROTO_FIELD_NUMBER).getLengthDelimitedList();
         if (sent.isEmpty()) {
             return "";
         }
@@ -106,7 +107,7 @@ public final class ConsumerFailureText {
     }
 
     /** Replaces numbers, IDs and addresses by {@code #}, so that similar failures compare equal. */
-    public static String kind(String failure) {
+    public static String failureKindOf(String failure) {
         String general = ADDRESS.matcher(failure).replaceAll("$1#");
         return truncate(VARIABLE_PARTS.matcher(general).replaceAll(ConsumerFailureText::maskMatch), KIND_CHARS_MAX);
     }

@@ -29,11 +29,11 @@ public final class PushBatchSizePolicy {
 
     private PushBatchSizePolicy() {}
 
-    public static boolean isOfferedTo(ClientHeaders client) {
-        return client.language().equals("JAVA") && !client.isArgosy() && !client.isRemoting() && !client.node();
+    public static boolean isLargeBatchOfferedTo(ClientHeaders client) {
+        return client.language().equals("JAVA") && !client.isArgosy() && !client.isRemoting() && !client.isNodeJs();
     }
 
-    public static boolean isRequested(ReceiveMessageRequest request) {
+    public static boolean isLargeBatchRequested(ReceiveMessageRequest request) {
         return request.getAutoRenew() && request.getBatchSize() == ANNOUNCED_BATCH_SIZE;
     }
 }

@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class RequestNamespaceResolver {
 
     private static final int MESSAGES_FIELD = 1;
-    private static final int TOPIC = 1;
+    private static final int TOPIC_FIELD = 1;
 
     /**
      * The names of the string fields that hold a topic or consumer group name in Argosy's extension requests. These
@@ -121,7 +121,8 @@ public final class RequestNamespaceResolver {
 
     private static String nextMessageNamespace(CodedInputStream in, String header) throws IOException {
         int outside = in.pushLimit(in.readRawVarint32());
-        String own = seekField(in, TOPIC) ? lastString(in, Resource.RESOURCE_NAMESPACE_FIELD_NUMBER) : "";
+        String own =
+                seekField(in, TOPIC_FIELD) ? readLastStringField(in, Resource.RESOURCE_NAMESPACE_FIELD_NUMBER) : "";
         in.skipRawBytes(in.getBytesUntilLimit());
         in.popLimit(outside);
         return own.isEmpty() ? header : own;
@@ -134,14 +135,14 @@ public final class RequestNamespaceResolver {
             return "";
         }
         in.pushLimit(in.readRawVarint32());
-        return seekField(in, TOPIC) ? lastString(in, Resource.NAME_FIELD_NUMBER) : "";
+        return seekField(in, TOPIC_FIELD) ? readLastStringField(in, Resource.NAME_FIELD_NUMBER) : "";
     }
 
     /**
      * Reads the nested protobuf message at the current position, and returns the last value of the given string field
      * in it, or an empty string if the field is absent.
      */
-    private static String lastString(CodedInputStream in, int field) throws IOException {
+    private static String readLastStringField(CodedInputStream in, int field) throws IOException {
         int outside = in.pushLimit(in.readRawVarint32());
         String text = "";
         while (seekField(in, field)) {
@@ -196,14 +197,14 @@ public final class RequestNamespaceResolver {
     private static final class NameRewriter {
 
         private final Namespaces namespaces;
-        private final String header;
+        private final String headerNamespace;
         private String namespace;
         private boolean changed;
         private boolean mixedNamespaces;
 
-        NameRewriter(String header, Namespaces namespaces) {
-            this.header = header;
-            this.namespace = header;
+        NameRewriter(String headerNamespace, Namespaces namespaces) {
+            this.headerNamespace = headerNamespace;
+            this.namespace = headerNamespace;
             this.namespaces = namespaces;
         }
 
@@ -229,7 +230,7 @@ public final class RequestNamespaceResolver {
 
         private Object qualifyName(Object value) {
             if (value instanceof String name) {
-                return changed(name, namespaces.fullName(header, name));
+                return changed(name, namespaces.fullName(headerNamespace, name));
             }
             if (value instanceof Resource resource) {
                 return qualifyName(resource);
@@ -244,7 +245,7 @@ public final class RequestNamespaceResolver {
         }
 
         private Resource qualifyName(Resource resource) {
-            String own = resource.getResourceNamespace().isEmpty() ? header : resource.getResourceNamespace();
+            String own = resource.getResourceNamespace().isEmpty() ? headerNamespace : resource.getResourceNamespace();
             if (!own.isEmpty()) {
                 // Ignore an empty namespace, because some clients set the namespace on only some of the topics and
                 // consumer groups in a request.

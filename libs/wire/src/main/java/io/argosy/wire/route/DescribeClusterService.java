@@ -27,13 +27,13 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> reply) {
         DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder();
-        for (BrokerGroup group : source.groups()) {
-            response.addGroups(view(group).setBatchVersion(source.batchVersion(group.name())));
+        for (BrokerGroup group : source.routedGroupNames()) {
+            response.addGroups(toGroupView(group).setBatchVersion(source.newestAcceptedBatchVersion(group.name())));
         }
         for (RejectedReplica rejected : source.rejectedReplicas()) {
             response.addRefused(RefusedReplica.newBuilder()
                     .setGroupName(rejected.groupName())
-                    .setGroupUuid(bytes(rejected.groupUuid()))
+                    .setGroupUuid(uuidToBytes(rejected.groupUuid()))
                     .setReplicaId(rejected.replica().id())
                     .setClientAddress(rejected.replica().clientHost() + ":"
                             + rejected.replica().clientPort())
@@ -44,17 +44,17 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
         reply.onCompleted();
     }
 
-    private static GroupView.Builder view(BrokerGroup group) {
+    private static GroupView.Builder toGroupView(BrokerGroup group) {
         GroupView.Builder view = GroupView.newBuilder()
                 .setName(group.name())
                 .setTerm(group.term())
                 .setLeaving(group.draining())
                 .setLeaderId(group.leader().orElse(0));
-        group.groupUuid().ifPresent(uuid -> view.setGroupUuid(bytes(uuid)));
+        group.groupUuid().ifPresent(uuid -> view.setGroupUuid(uuidToBytes(uuid)));
         for (Replica replica : group.replicas()) {
             view.addReplicas(ReplicaView.newBuilder()
                     .setReplicaId(replica.id())
-                    .setClientAddress(HostPortFormat.text(replica.clientHost(), replica.clientPort()))
+                    .setClientAddress(HostPortFormat.format(replica.clientHost(), replica.clientPort()))
                     .setAdminAddress(replica.adminAddress())
                     .setConnected(replica.connected()));
         }
@@ -62,7 +62,7 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     /** Encodes a UUID as 16 bytes, most significant first. */
-    public static ByteString bytes(UUID uuid) {
+    public static ByteString uuidToBytes(UUID uuid) {
         ByteBuffer buffer = ByteBuffer.allocate(2 * Long.BYTES);
         buffer.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
         return ByteString.copyFrom(buffer.flip());

@@ -97,7 +97,7 @@ public enum GrpcClientType {
      * Returns whether the client stops working if one broker group in a topic's route is unresponsive. Such a client
      * either fails entirely (rocketmq-clients#818) or retries that broker group forever.
      */
-    boolean needsAllGroups() {
+    boolean requiresAllBrokerGroupsReachable() {
         return this != ARGOSY;
     }
 

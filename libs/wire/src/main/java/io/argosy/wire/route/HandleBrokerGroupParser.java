@@ -18,17 +18,17 @@ public final class HandleBrokerGroupParser {
      * shares an 8-byte field with a timestamp. It cannot have a 20th bit, because older brokers read the field's top
      * bit as the timestamp's sign.
      */
-    private static final int HASH_VALUES = (1 << 19) - 1;
+    private static final int GROUP_HASH_RANGE = (1 << 19) - 1;
 
-    private static final int RECEIPT_BYTES = 50;
-    private static final int RECEIPT_MARK_AT = 38;
+    private static final int RECEIPT_HANDLE_BYTES = 50;
+    private static final int RECEIPT_GROUP_HASH_POSITION = 38;
     /**
      * The bit position of the broker group's hash in an 8-byte field of the receipt handle. The lower bits of that
      * field are a timestamp.
      */
-    private static final int RECEIPT_MARK_SHIFT = 44;
+    private static final int RECEIPT_GROUP_HASH_SHIFT = 44;
 
-    private static final int WAITING_NAME_AT = 21;
+    private static final int PENDING_HANDLE_GROUP_NAME_POSITION = 21;
 
     private HandleBrokerGroupParser() {}
 
@@ -43,7 +43,7 @@ public final class HandleBrokerGroupParser {
 
     /** Returns the nonzero hash by which receipt handles identify the broker group that issued them. */
     public static int groupHash(String brokerGroup) {
-        return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), HASH_VALUES);
+        return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), GROUP_HASH_RANGE);
     }
 
     /**
@@ -52,8 +52,9 @@ public final class HandleBrokerGroupParser {
      */
     public static int groupHashOfReceipt(String handle) {
         return decodeBase64(handle)
-                .filter(bytes -> bytes.length == RECEIPT_BYTES)
-                .map(bytes -> (int) (ByteBuffer.wrap(bytes).getLong(RECEIPT_MARK_AT) >>> RECEIPT_MARK_SHIFT))
+                .filter(bytes -> bytes.length == RECEIPT_HANDLE_BYTES)
+                .map(bytes -> (int)
+                        (ByteBuffer.wrap(bytes).getLong(RECEIPT_GROUP_HASH_POSITION) >>> RECEIPT_GROUP_HASH_SHIFT))
                 .orElse(0);
     }
 
@@ -61,11 +62,17 @@ public final class HandleBrokerGroupParser {
      * Returns the name of the broker group that issued a transaction ID or a recall handle (which cancels a delayed
      * message), or empty if the handle is malformed.
      */
-    public static Optional<String> groupOfPendingHandle(String handle) {
+    public static Optional<String> groupOfPendingMessageHandle(String handle) {
         return decodeBase64(handle)
-                .filter(bytes -> bytes.length > WAITING_NAME_AT
-                        && bytes.length > WAITING_NAME_AT + (bytes[WAITING_NAME_AT] & 0xff))
-                .map(bytes -> new String(bytes, WAITING_NAME_AT + 1, bytes[WAITING_NAME_AT] & 0xff, UTF_8));
+                .filter(bytes -> bytes.length > PENDING_HANDLE_GROUP_NAME_POSITION
+                        && bytes.length
+                                > PENDING_HANDLE_GROUP_NAME_POSITION
+                                        + (bytes[PENDING_HANDLE_GROUP_NAME_POSITION] & 0xff))
+                .map(bytes -> new String(
+                        bytes,
+                        PENDING_HANDLE_GROUP_NAME_POSITION + 1,
+                        bytes[PENDING_HANDLE_GROUP_NAME_POSITION] & 0xff,
+                        UTF_8));
     }
 
     private static Optional<byte[]> decodeBase64(String handle) {

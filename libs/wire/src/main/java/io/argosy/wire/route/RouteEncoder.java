@@ -51,7 +51,7 @@ public final class RouteEncoder {
      * The number of concurrent long polls that a consumer of a FIFO topic is assigned per broker group. Several are
      * needed for parallelism, because each response holds messages of only one message group (ordering key).
      */
-    private static final int FIFO_POLLS = 8;
+    private static final int FIFO_LONG_POLLS_PER_GROUP = 8;
 
     /**
      * The message types that the route advertises for a topic that does not exist yet but can be auto-created. The
@@ -61,16 +61,16 @@ public final class RouteEncoder {
             List.of(MessageType.NORMAL, MessageType.FIFO, MessageType.DELAY, MessageType.TRANSACTION);
 
     /**
-     * The number of duplicate addresses that {@link #withRestartSalt} appends to a broker's address list, so that the
+     * The number of duplicate addresses that {@link #padAddressesToForceDnsRefresh} appends to a broker's address list, so that the
      * list changes after a restart and clients resolve its host names again. This allows 64 distinct lists for two
      * replicas and 729 for three.
      */
-    private static final int SALT_ADDRESSES = 6;
+    private static final int DNS_REFRESH_PADDING_ADDRESSES = 6;
 
     /**
      * The number of distinct address lists that a route can give for a broker group with a single replica. The lists
      * differ in how often they repeat the replica's address. A restart changes the list, which makes clients resolve
-     * the host name again ({@link #withRestartSalt}).
+     * the host name again ({@link #padAddressesToForceDnsRefresh}).
      */
     private static final int ADDRESS_LIST_VARIANTS = 16;
 
@@ -82,9 +82,9 @@ public final class RouteEncoder {
         this.source = source;
     }
 
-    /** Runs the callback once the topic's route is up to date; see {@link RouteSource#whenRouteFresh}. */
+    /** Runs the callback once the topic's route is up to date; see {@link RouteSource#runWhenRouteIsFresh}. */
     public void whenRouteFresh(Resource topic, Runnable callback) {
-        source.whenRouteFresh(topic.getName(), callback);
+        source.runWhenRouteIsFresh(topic.getName(), callback);
     }
 
     /**
@@ -103,8 +103,9 @@ public final class RouteEncoder {
         }
         Resource told = withoutNamespace(topic, namespace);
         QueryRouteResponse.Builder response = QueryRouteResponse.newBuilder().setStatus(Statuses.OK);
-        List<List<MessageQueue>> byGroup =
-                placements.stream().map(place -> queues(told, place, caller)).toList();
+        List<List<MessageQueue>> byGroup = placements.stream()
+                .map(place -> encodeQueues(told, place, caller))
+                .toList();
         // Keep the queues ordered by broker group, because clients choose the queue for a FIFO message group by its
         // position in this list. The Argosy client also maps message keys to queues that way.
         if (caller == GrpcClientType.ARGOSY
@@ -125,9 +126,9 @@ public final class RouteEncoder {
         return response.build();
     }
 
-    private static List<MessageQueue> queues(Resource topic, TopicQueues place, GrpcClientType caller) {
-        List<MessageQueue.Builder> brokers = brokers(place.group(), caller).stream()
-                .map(broker -> queue(topic, place, broker))
+    private static List<MessageQueue> encodeQueues(Resource topic, TopicQueues place, GrpcClientType caller) {
+        List<MessageQueue.Builder> brokers = encodeBrokers(place.group(), caller).stream()
+                .map(broker -> encodeQueue(topic, place, broker))
                 .toList();
         List<MessageQueue> queues = new ArrayList<>();
         for (int round = 0; round < brokers.size(); round++) {
@@ -158,16 +159,16 @@ public final class RouteEncoder {
         QueryAssignmentResponse.Builder response =
                 QueryAssignmentResponse.newBuilder().setStatus(Statuses.OK);
         for (TopicQueues place : placements) {
-            Broker broker = brokers(place.group(), caller).get(0);
+            Broker broker = encodeBrokers(place.group(), caller).get(0);
             if (place.acceptTypes().equals(List.of(MessageType.FIFO))) {
-                for (int poll = 0; poll < FIFO_POLLS; poll++) {
+                for (int poll = 0; poll < FIFO_LONG_POLLS_PER_GROUP; poll++) {
                     response.addAssignments(Assignment.newBuilder()
-                            .setMessageQueue(queue(told, place, broker).setId(poll)));
+                            .setMessageQueue(encodeQueue(told, place, broker).setId(poll)));
                 }
                 continue;
             }
             response.addAssignments(Assignment.newBuilder()
-                    .setMessageQueue(queue(told, place, broker).setId(ANY_QUEUE)));
+                    .setMessageQueue(encodeQueue(told, place, broker).setId(ANY_QUEUE)));
         }
         return response.build();
     }
@@ -202,7 +203,7 @@ public final class RouteEncoder {
      */
     public List<TopicQueues> placements(String topic, GrpcClientType caller) {
         List<TopicQueues> placements = makeDrainingReadOnly(placements(topic));
-        if (placements.size() <= 1 || !caller.needsAllGroups()) {
+        if (placements.size() <= 1 || !caller.requiresAllBrokerGroupsReachable()) {
             return placements;
         }
         List<TopicQueues> answering = placements.stream()
@@ -221,7 +222,7 @@ public final class RouteEncoder {
             return placements;
         }
         return placements.stream()
-                .map(place -> place.group().draining() && place.isReplaceable()
+                .map(place -> place.group().draining() && place.canRedirectSends()
                         ? new TopicQueues(
                                 place.group(),
                                 place.queueCount(),
@@ -243,11 +244,11 @@ public final class RouteEncoder {
         if (ResourceNames.isDlqTopic(topic)) {
             // Each broker group creates a dead-letter topic with a single queue when it first needs that topic. Clients
             // can read the topic but not write to it.
-            return source.groups().stream()
+            return source.routedGroupNames().stream()
                     .map(group -> new TopicQueues(group, 1, List.of(MessageType.NORMAL), Permission.READ))
                     .toList();
         }
-        return autoCreateGroup(topic, source.groups()).stream()
+        return brokerGroupForNewTopic(topic, source.routedGroupNames()).stream()
                 .map(group -> new TopicQueues(group, group.autoCreateQueues().orElseThrow(), TYPES_OF_NEW_TOPICS))
                 .toList();
     }
@@ -257,15 +258,16 @@ public final class RouteEncoder {
      * preferred, and among them those that are not being drained. While any replica runs an older Argosy version, the
      * first group in name order is chosen instead. Older versions reject the message in any other group.
      */
-    public static Optional<BrokerGroup> autoCreateGroup(String topic, List<BrokerGroup> groups) {
-        boolean byName =
-                groups.stream().flatMap(group -> group.replicas().stream()).anyMatch(Replica::createsByName);
+    public static Optional<BrokerGroup> brokerGroupForNewTopic(String topic, List<BrokerGroup> groups) {
+        boolean byName = groups.stream()
+                .flatMap(group -> group.replicas().stream())
+                .anyMatch(Replica::usesLegacyAutoCreatePlacement);
         return TopicPlacementPolicy.rankGroups(topic, groups, BrokerGroup::name).stream()
                 .filter(group -> group.autoCreateQueues().isPresent())
                 .min(byName ? Comparator.comparing(BrokerGroup::name) : BrokerGroup.PREFERRED_FIRST);
     }
 
-    private static MessageQueue.Builder queue(Resource topic, TopicQueues place, Broker broker) {
+    private static MessageQueue.Builder encodeQueue(Resource topic, TopicQueues place, Broker broker) {
         return MessageQueue.newBuilder()
                 .setTopic(topic)
                 .setPermission(place.permission())
@@ -278,14 +280,14 @@ public final class RouteEncoder {
      * broker with the addresses of all replicas. Clients that use only one address per broker get one broker per
      * replica, so that they can fail over. Both forms work because every replica accepts requests for all queues.
      */
-    static List<Broker> brokers(BrokerGroup group, GrpcClientType caller) {
+    static List<Broker> encodeBrokers(BrokerGroup group, GrpcClientType caller) {
         List<Replica> replicas = distinctByAddress(caller.liveReplicasOnly() ? liveReplicas(group) : group.replicas());
-        if (replicas.size() == 1 || caller.acceptsMultipleAddresses(areLiteralsOfOneFamily(replicas))) {
+        if (replicas.size() == 1 || caller.acceptsMultipleAddresses(areIpAddressesOfSameFamily(replicas))) {
             List<Replica> order = caller == GrpcClientType.CPP ? leaderFirst(group, replicas) : replicas;
-            return List.of(broker(group.name(), order, caller));
+            return List.of(encodeBroker(group.name(), order, caller));
         }
         return distinctByAddress(leaderFirst(group, liveReplicas(group))).stream()
-                .map(replica -> broker(group.name() + "/" + replica.id(), List.of(replica), caller))
+                .map(replica -> encodeBroker(group.name() + "/" + replica.id(), List.of(replica), caller))
                 .toList();
     }
 
@@ -311,21 +313,21 @@ public final class RouteEncoder {
         return order;
     }
 
-    private static Broker broker(String name, List<Replica> replicas, GrpcClientType caller) {
+    private static Broker encodeBroker(String name, List<Replica> replicas, GrpcClientType caller) {
         return Broker.newBuilder()
                 .setName(name)
                 .setId(MASTER_ID)
-                .setEndpoints(endpoints(replicas, caller))
+                .setEndpoints(encodeEndpoints(replicas, caller))
                 .build();
     }
 
-    private static Endpoints endpoints(List<Replica> replicas, GrpcClientType caller) {
+    private static Endpoints encodeEndpoints(List<Replica> replicas, GrpcClientType caller) {
         AddressScheme scheme = scheme(replicas, caller);
         boolean findsNamesOnce = caller.isJava()
                 && (replicas.size() > 1 || scheme == AddressScheme.IPv4)
                 && replicas.stream().noneMatch(replica -> isIpv4(resolveLocalhost(replica.clientHost())));
         Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(scheme);
-        for (Replica replica : findsNamesOnce ? withRestartSalt(replicas) : replicas) {
+        for (Replica replica : findsNamesOnce ? padAddressesToForceDnsRefresh(replicas) : replicas) {
             String host = resolveLocalhost(replica.clientHost());
             endpoints.addAddresses(Address.newBuilder()
                     .setHost(caller.bracketsIpv6() && isIpv6(host) ? "[" + host + "]" : host)
@@ -343,10 +345,10 @@ public final class RouteEncoder {
      * resolved addresses until the address list changes. This method therefore appends duplicate addresses, which are
      * harmless, in a pattern that changes with each restart.
      */
-    private static List<Replica> withRestartSalt(List<Replica> replicas) {
+    private static List<Replica> padAddressesToForceDnsRefresh(List<Replica> replicas) {
         long processes = 0;
         for (Replica replica : replicas) {
-            processes = 31 * processes + replica.process();
+            processes = 31 * processes + replica.incarnation();
         }
         List<Replica> all = new ArrayList<>(replicas);
         if (replicas.size() == 1) {
@@ -354,7 +356,7 @@ public final class RouteEncoder {
                     (int) Long.remainderUnsigned(processes, ADDRESS_LIST_VARIANTS), replicas.get(0)));
             return all;
         }
-        for (int i = 0; i < SALT_ADDRESSES && processes != 0; i++) {
+        for (int i = 0; i < DNS_REFRESH_PADDING_ADDRESSES && processes != 0; i++) {
             all.add(replicas.get((int) Long.remainderUnsigned(processes, replicas.size())));
             processes = Long.divideUnsigned(processes, replicas.size());
         }
@@ -376,7 +378,7 @@ public final class RouteEncoder {
         return replicas.size() == 1 && name ? AddressScheme.DOMAIN_NAME : AddressScheme.IPv4;
     }
 
-    private static boolean areLiteralsOfOneFamily(List<Replica> replicas) {
+    private static boolean areIpAddressesOfSameFamily(List<Replica> replicas) {
         return replicas.stream().allMatch(replica -> isIpv4(resolveLocalhost(replica.clientHost())))
                 || replicas.stream().allMatch(replica -> isIpv6(replica.clientHost()));
     }

@@ -17,14 +17,14 @@ import java.util.UUID;
 public interface RouteSource {
 
     /** Returns all known broker groups, sorted by name. */
-    List<BrokerGroup> groups();
+    List<BrokerGroup> routedGroupNames();
 
     /**
      * Returns the broker groups that are available, or all known groups if none is available. Filtering is needed
      * because a group that is down stays known for up to a day.
      */
     default List<BrokerGroup> availableGroups() {
-        List<BrokerGroup> all = groups();
+        List<BrokerGroup> all = routedGroupNames();
         List<BrokerGroup> answering =
                 all.stream().filter(BrokerGroup::available).toList();
         return answering.isEmpty() ? all : answering;
@@ -32,7 +32,7 @@ public interface RouteSource {
 
     /** On a broker, returns only the broker's own broker group. On a name server, returns all broker groups. */
     default List<BrokerGroup> localGroups() {
-        return groups();
+        return routedGroupNames();
     }
 
     /** On a broker, returns all broker groups except the broker's own. On a name server, returns an empty list. */
@@ -52,7 +52,7 @@ public interface RouteSource {
      * Returns the newest version of Argosy's own message batch format that the given broker group accepts, or 0 if this
      * server is not a replica of that group.
      */
-    default int batchVersion(String group) {
+    default int newestAcceptedBatchVersion(String group) {
         return 0;
     }
 
@@ -73,7 +73,7 @@ public interface RouteSource {
      * Runs the callback once the topic's route ({@link #placements}) is up to date, which is normally immediately. If this
      * server does not know the topic but other servers may, the callback runs later on another thread.
      */
-    default void whenRouteFresh(String topic, Runnable callback) {
+    default void runWhenRouteIsFresh(String topic, Runnable callback) {
         callback.run();
     }
 
@@ -175,10 +175,10 @@ public interface RouteSource {
      * @param clientHost the host at which clients reach the replica; an IPv4 literal works with every client
      * @param adminAddress the admin address as {@code host:port}
      * @param connected whether the responding server has a live connection from the replica
-     * @param process a value that changes when the replica restarts, after which its host name may resolve to another
+     * @param incarnation a value that changes when the replica restarts, after which its host name may resolve to another
      *     address; 0 if unknown
      * @param supportsRemoting whether the replica is known to accept remoting clients
-     * @param createsByName whether the replica is registered and runs an older version, which auto-creates topics only
+     * @param usesLegacyAutoCreatePlacement whether the replica is registered and runs an older version, which auto-creates topics only
      *     in the first broker group by name
      */
     record Replica(
@@ -187,9 +187,9 @@ public interface RouteSource {
             int clientPort,
             String adminAddress,
             boolean connected,
-            long process,
+            long incarnation,
             boolean supportsRemoting,
-            boolean createsByName) {
+            boolean usesLegacyAutoCreatePlacement) {
         public Replica(
                 int id, String clientHost, int clientPort, String adminAddress, boolean connected, long process) {
             this(id, clientHost, clientPort, adminAddress, connected, process, false, false);
@@ -201,7 +201,7 @@ public interface RouteSource {
 
         /** Returns the address for clients as {@code host:port}. */
         public String clientAddress() {
-            return HostPortFormat.text(clientHost, clientPort);
+            return HostPortFormat.format(clientHost, clientPort);
         }
     }
 
@@ -221,14 +221,14 @@ public interface RouteSource {
 
         /** Returns whether these queues can accept new messages in place of a broker group being drained. */
         public boolean canTakeOverSends() {
-            return !group.draining && isReplaceable() && group.available();
+            return !group.draining && canRedirectSends() && group.available();
         }
 
         /**
          * Returns whether these queues are writable, and new messages for them could be sent to another broker group
          * instead. That is never true for a FIFO topic, whose messages must keep their order.
          */
-        public boolean isReplaceable() {
+        public boolean canRedirectSends() {
             return (permission == Permission.READ_WRITE || permission == Permission.WRITE)
                     && !acceptTypes.contains(MessageType.FIFO);
         }

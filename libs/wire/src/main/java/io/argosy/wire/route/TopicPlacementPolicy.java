@@ -43,7 +43,7 @@ public final class TopicPlacementPolicy {
      * Returns the queue count of each broker group after the topic grows to the given total. Each new queue goes to the
      * group with the fewest, and no group loses a queue.
      */
-    public static List<Integer> countsAfterGrowth(List<Integer> shares, int queues) {
+    public static List<Integer> queueCountsAfterGrowth(List<Integer> shares, int queues) {
         List<Integer> grown = new ArrayList<>(shares);
         for (int sum = shares.stream().mapToInt(Integer::intValue).sum(); sum < queues; sum++) {
             int fewest = Collections.min(grown);

@@ -18,7 +18,7 @@ import java.util.Optional;
 public final class TextFileDecoder {
 
     private static final String BYTE_ORDER_MARK = "\uFEFF";
-    private static final byte[] UTF_8_MARK = BYTE_ORDER_MARK.getBytes(UTF_8);
+    private static final byte[] UTF_8_BOM_BYTES = BYTE_ORDER_MARK.getBytes(UTF_8);
 
     private TextFileDecoder() {}
 
@@ -38,8 +38,8 @@ public final class TextFileDecoder {
      * returned unchanged.
      */
     public static byte[] toUtf8(byte[] saved) {
-        int mark = UTF_8_MARK.length;
-        if (saved.length >= mark && Arrays.equals(saved, 0, mark, UTF_8_MARK, 0, mark)) {
+        int mark = UTF_8_BOM_BYTES.length;
+        if (saved.length >= mark && Arrays.equals(saved, 0, mark, UTF_8_BOM_BYTES, 0, mark)) {
             return Arrays.copyOfRange(saved, mark, saved.length);
         }
         for (Charset order : List.of(UTF_16LE, UTF_16BE)) {
@@ -53,11 +53,11 @@ public final class TextFileDecoder {
 
     /** Removes the byte order mark from UTF-8 text, or adds the mark if the text has none. */
     public static byte[] toggleBom(byte[] text) {
-        int mark = UTF_8_MARK.length;
-        return text.length > mark && Arrays.equals(text, 0, mark, UTF_8_MARK, 0, mark)
+        int mark = UTF_8_BOM_BYTES.length;
+        return text.length > mark && Arrays.equals(text, 0, mark, UTF_8_BOM_BYTES, 0, mark)
                 ? Arrays.copyOfRange(text, mark, text.length)
                 : ByteBuffer.allocate(mark + text.length)
-                        .put(UTF_8_MARK)
+                        .put(UTF_8_BOM_BYTES)
                         .put(text)
                         .array();
     }

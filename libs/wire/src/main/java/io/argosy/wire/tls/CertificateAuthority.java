@@ -31,17 +31,17 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
     /** The time by which certificates are backdated, because a client's clock may be behind. */
     private static final Duration BACKDATING = Duration.ofDays(1);
 
-    private static final String NAME = "Argosy";
+    private static final String DEFAULT_COMMON_NAME = "Argosy";
 
     private static final String SUBJECT_KEY_OID = "2.5.29.14";
-    private static final String KEY_USAGE = "2.5.29.15";
-    private static final String BASIC_CONSTRAINTS = "2.5.29.19";
+    private static final String KEY_USAGE_OID = "2.5.29.15";
+    private static final String BASIC_CONSTRAINTS_OID = "2.5.29.19";
     private static final String AUTHORITY_KEY_OID = "2.5.29.35";
-    private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
+    private static final String EXTENDED_KEY_USAGE_OID = "2.5.29.37";
     private static final String SERVER_AUTH_OID = "1.3.6.1.5.5.7.3.1";
     private static final String CLIENT_AUTH_OID = "1.3.6.1.5.5.7.3.2";
 
-    private static final int KEY_BYTES = 20;
+    private static final int KEY_ID_BYTES = 20;
     private static final int KEY_ID_TAG = 0x80;
 
     public record IssuedCertificate(PrivateKey key, X509Certificate certificate) {}
@@ -67,7 +67,7 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
      */
     public static CertificateAuthority create(Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
-        return create(NAME, now, valid, random);
+        return create(DEFAULT_COMMON_NAME, now, valid, random);
     }
 
     /** Creates a CA with the given common name. */
@@ -75,10 +75,11 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
             throws GeneralSecurityException {
         KeyPair keys = CertificateWriter.newKeys(random);
         List<byte[]> extensions = List.of(
-                CertificateWriter.criticalExtension(BASIC_CONSTRAINTS, DerEncoder.sequence(DerEncoder.booleanTrue())),
+                CertificateWriter.encodeCriticalExtension(
+                        BASIC_CONSTRAINTS_OID, DerEncoder.sequence(DerEncoder.booleanTrue())),
                 // The key usages are keyCertSign and cRLSign.
-                CertificateWriter.criticalExtension(KEY_USAGE, DerEncoder.bits(1, new byte[] {0x06})),
-                CertificateWriter.extension(SUBJECT_KEY_OID, DerEncoder.octets(keyId(keys.getPublic()))));
+                CertificateWriter.encodeCriticalExtension(KEY_USAGE_OID, DerEncoder.bitString(1, new byte[] {0x06})),
+                CertificateWriter.encodeExtension(SUBJECT_KEY_OID, DerEncoder.octetString(keyId(keys.getPublic()))));
         return new CertificateAuthority(
                 keys.getPrivate(),
                 new CertificateWriter(name, keys.getPublic(), name, now.minus(BACKDATING), now.plus(valid), extensions)
@@ -90,30 +91,30 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
      *
      * @param host the name or address at which clients reach the server; the certificate is also valid for localhost
      */
-    public IssuedCertificate forServer(String host, Instant now, Duration valid, SecureRandom random)
+    public IssuedCertificate issueForServer(String host, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
-        return forServer(List.of(host), now, valid, random);
+        return issueForServer(List.of(host), now, valid, random);
     }
 
     /** Issues a certificate for a server that has several names or addresses. The first is the common name. */
-    public IssuedCertificate forServer(List<String> hosts, Instant now, Duration valid, SecureRandom random)
+    public IssuedCertificate issueForServer(List<String> hosts, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         byte[][] names = Stream.concat(hosts.stream(), Stream.of("localhost", "127.0.0.1"))
                 .distinct()
-                .map(CertificateAuthority::alternativeName)
+                .map(CertificateAuthority::encodeSubjectAltName)
                 .toArray(byte[][]::new);
         return issue(
                 hosts.get(0),
                 List.of(SERVER_AUTH_OID, CLIENT_AUTH_OID), // The servers of a cluster are also each other's clients.
-                List.of(CertificateWriter.extension(
-                        SelfSignedCertificate.ALTERNATIVE_NAMES, DerEncoder.sequence(names))),
+                List.of(CertificateWriter.encodeExtension(
+                        SelfSignedCertificate.SUBJECT_ALT_NAMES_OID, DerEncoder.sequence(names))),
                 now,
                 valid,
                 random);
     }
 
-    /** Returns whether {@link #forServer} issued the certificate, so that its common name is a host, not a user. */
-    static boolean isForServer(X509Certificate certificate) {
+    /** Returns whether {@link #issueForServer} issued the certificate, so that its common name is a host, not a user. */
+    static boolean isServerCertificate(X509Certificate certificate) {
         try {
             List<String> purposes = certificate.getExtendedKeyUsage();
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -127,14 +128,14 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
         }
     }
 
-    private static byte[] alternativeName(String host) {
+    private static byte[] encodeSubjectAltName(String host) {
         byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
         return address == null
                 ? DerEncoder.tagged(SelfSignedCertificate.DNS_NAME_TAG, host.getBytes(StandardCharsets.US_ASCII))
                 : DerEncoder.tagged(SelfSignedCertificate.IP_ADDRESS_TAG, address);
     }
 
-    public IssuedCertificate forUser(String name, Instant now, Duration valid, SecureRandom random)
+    public IssuedCertificate issueForUser(String name, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         return issue(name, List.of(CLIENT_AUTH_OID), List.of(), now, valid, random);
     }
@@ -143,21 +144,21 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
             String name, List<String> purposes, List<byte[]> more, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
         KeyPair keys = CertificateWriter.newKeys(random);
-        String issuer = UserCertTrustManager.commonName(certificate).orElse(NAME);
+        String issuer = UserCertTrustManager.commonName(certificate).orElse(DEFAULT_COMMON_NAME);
         List<byte[]> extensions = Stream.concat(
                         Stream.of(
-                                CertificateWriter.criticalExtension(BASIC_CONSTRAINTS, DerEncoder.sequence()),
+                                CertificateWriter.encodeCriticalExtension(BASIC_CONSTRAINTS_OID, DerEncoder.sequence()),
                                 // The key usage is digitalSignature, which is all that a modern TLS handshake needs.
-                                CertificateWriter.criticalExtension(
-                                        KEY_USAGE, DerEncoder.bits(7, new byte[] {(byte) 0x80})),
-                                CertificateWriter.extension(
-                                        EXTENDED_KEY_USAGE,
+                                CertificateWriter.encodeCriticalExtension(
+                                        KEY_USAGE_OID, DerEncoder.bitString(7, new byte[] {(byte) 0x80})),
+                                CertificateWriter.encodeExtension(
+                                        EXTENDED_KEY_USAGE_OID,
                                         DerEncoder.sequence(purposes.stream()
-                                                .map(DerEncoder::identifier)
+                                                .map(DerEncoder::objectIdentifier)
                                                 .toArray(byte[][]::new))),
-                                CertificateWriter.extension(
-                                        SUBJECT_KEY_OID, DerEncoder.octets(keyId(keys.getPublic()))),
-                                CertificateWriter.extension(
+                                CertificateWriter.encodeExtension(
+                                        SUBJECT_KEY_OID, DerEncoder.octetString(keyId(keys.getPublic()))),
+                                CertificateWriter.encodeExtension(
                                         AUTHORITY_KEY_OID,
                                         DerEncoder.sequence(
                                                 DerEncoder.tagged(KEY_ID_TAG, keyId(certificate.getPublicKey()))))),
@@ -172,6 +173,6 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
 
     /** Returns the key identifier, which is a truncated SHA-256 hash of the key (RFC 7093, section 2). */
     private static byte[] keyId(PublicKey key) throws GeneralSecurityException {
-        return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), KEY_BYTES);
+        return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), KEY_ID_BYTES);
     }
 }

@@ -20,7 +20,7 @@ import java.util.List;
  *
  * @param name the common name of the subject
  * @param issuer the common name of the issuer
- * @param extensions the extensions, each encoded by {@link #extension}
+ * @param extensions the extensions, each encoded by {@link #encodeExtension}
  */
 record CertificateWriter(
         String name, PublicKey key, String issuer, Instant validFrom, Instant validUntil, List<byte[]> extensions) {
@@ -30,8 +30,9 @@ record CertificateWriter(
     private static final int VERSION_TAG = 0xa0;
     private static final int EXTENSIONS_TAG = 0xa3;
 
-    private static final byte[] ECDSA_WITH_SHA256 = DerEncoder.sequence(DerEncoder.identifier("1.2.840.10045.4.3.2"));
-    private static final byte[] COMMON_NAME = DerEncoder.identifier("2.5.4.3");
+    private static final byte[] ECDSA_WITH_SHA256 =
+            DerEncoder.sequence(DerEncoder.objectIdentifier("1.2.840.10045.4.3.2"));
+    private static final byte[] COMMON_NAME_OID = DerEncoder.objectIdentifier("2.5.4.3");
 
     static KeyPair newKeys(SecureRandom random) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -39,14 +40,14 @@ record CertificateWriter(
         return generator.generateKeyPair();
     }
 
-    static byte[] extension(String identifier, byte[] content) {
-        return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.octets(content));
+    static byte[] encodeExtension(String identifier, byte[] content) {
+        return DerEncoder.sequence(DerEncoder.objectIdentifier(identifier), DerEncoder.octetString(content));
     }
 
     /** Encodes a critical X.509 extension: a verifier that does not understand it rejects the certificate. */
-    static byte[] criticalExtension(String identifier, byte[] content) {
+    static byte[] encodeCriticalExtension(String identifier, byte[] content) {
         return DerEncoder.sequence(
-                DerEncoder.identifier(identifier), DerEncoder.booleanTrue(), DerEncoder.octets(content));
+                DerEncoder.objectIdentifier(identifier), DerEncoder.booleanTrue(), DerEncoder.octetString(content));
     }
 
     /**
@@ -59,20 +60,21 @@ record CertificateWriter(
                 DerEncoder.tagged(VERSION_TAG, DerEncoder.integer(BigInteger.TWO)),
                 DerEncoder.integer(new BigInteger(SERIAL_BITS, random)),
                 ECDSA_WITH_SHA256,
-                distinguishedName(issuer),
+                encodeDistinguishedName(issuer),
                 DerEncoder.sequence(DerEncoder.time(validFrom), DerEncoder.time(validUntil)),
-                distinguishedName(name),
+                encodeDistinguishedName(name),
                 key.getEncoded(),
                 DerEncoder.tagged(EXTENSIONS_TAG, DerEncoder.sequence(extensions.toArray(byte[][]::new))));
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(issuerKey, random);
         signature.update(toBeSigned);
-        byte[] encoded = DerEncoder.sequence(toBeSigned, ECDSA_WITH_SHA256, DerEncoder.bits(0, signature.sign()));
+        byte[] encoded = DerEncoder.sequence(toBeSigned, ECDSA_WITH_SHA256, DerEncoder.bitString(0, signature.sign()));
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded));
     }
 
-    private static byte[] distinguishedName(String commonName) {
-        return DerEncoder.sequence(DerEncoder.set(DerEncoder.sequence(COMMON_NAME, DerEncoder.text(commonName))));
+    private static byte[] encodeDistinguishedName(String commonName) {
+        return DerEncoder.sequence(
+                DerEncoder.set(DerEncoder.sequence(COMMON_NAME_OID, DerEncoder.utf8String(commonName))));
     }
 }

@@ -46,11 +46,11 @@ final class DerEncoder {
         return tagged(BOOLEAN, new byte[] {(byte) 0xff});
     }
 
-    static byte[] octets(byte[] content) {
+    static byte[] octetString(byte[] content) {
         return tagged(OCTET_STRING, content);
     }
 
-    static byte[] text(String text) {
+    static byte[] utf8String(String text) {
         return tagged(UTF8_STRING, text.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -67,7 +67,7 @@ final class DerEncoder {
      *
      * @param unusedBits the number of unused bits in the last byte
      */
-    static byte[] bits(int unusedBits, byte[] content) {
+    static byte[] bitString(int unusedBits, byte[] content) {
         return tagged(BIT_STRING, new byte[] {(byte) unusedBits}, content);
     }
 
@@ -76,7 +76,7 @@ final class DerEncoder {
      *
      * @param dotted the identifier in dotted form, such as {@code 2.5.4.3}
      */
-    static byte[] identifier(String dotted) {
+    static byte[] objectIdentifier(String dotted) {
         String[] arcs = dotted.split("\\.", -1);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         // DER encodes the first two components of an object identifier as one number.

@@ -50,7 +50,7 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
             };
         }
 
-        private boolean isRequestedIn(SSLEngine engine) {
+        private boolean isRequestedBySni(SSLEngine engine) {
             try {
                 return engine.getHandshakeSession() instanceof ExtendedSSLSession session
                         && session.getRequestedServerNames().stream()
@@ -64,31 +64,33 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
         }
     }
 
-    private final Supplier<PemFiles.Content> secretBoundCert;
+    private final Supplier<PemFiles.Content> clusterSecretCertificate;
     private final PemFiles.Content caIssuedCert;
-    private final Kind defaultKind;
+    private final Kind defaultCertificateKind;
 
     /**
      * Creates a key manager with a certificate derived from the cluster secret and a CA-issued certificate.
      *
-     * @param defaultKind the certificate that a server presents if the client does not request one through SNI
+     * @param defaultCertificateKind the certificate that a server presents if the client does not request one through SNI
      */
     DualCertificateKeyManager(
-            Supplier<PemFiles.Content> secretBoundCert, PemFiles.Content caIssuedCert, Kind defaultKind) {
-        this.secretBoundCert = secretBoundCert;
+            Supplier<PemFiles.Content> clusterSecretCertificate,
+            PemFiles.Content caIssuedCert,
+            Kind defaultCertificateKind) {
+        this.clusterSecretCertificate = clusterSecretCertificate;
         this.caIssuedCert = caIssuedCert;
-        this.defaultKind = defaultKind;
+        this.defaultCertificateKind = defaultCertificateKind;
     }
 
     private PemFiles.Content certificateOf(String alias) {
-        return Kind.valueOf(alias) == Kind.MARKED ? secretBoundCert.get() : caIssuedCert;
+        return Kind.valueOf(alias) == Kind.MARKED ? clusterSecretCertificate.get() : caIssuedCert;
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(String keyType, Principal @Nullable [] issuers, SSLEngine engine) {
-        Kind kind = Kind.MARKED.isRequestedIn(engine)
+        Kind kind = Kind.MARKED.isRequestedBySni(engine)
                 ? Kind.MARKED
-                : Kind.ISSUED.isRequestedIn(engine) ? Kind.ISSUED : defaultKind;
+                : Kind.ISSUED.isRequestedBySni(engine) ? Kind.ISSUED : defaultCertificateKind;
         String algorithm =
                 certificateOf(kind.name()).chain().get(0).getPublicKey().getAlgorithm();
         return algorithm.equals(keyType) ? kind.name() : null;

@@ -16,7 +16,7 @@ public final class PeerCertificateError {
      * @param failure the error message of a call to another server
      * @return the problem with that server's certificate, or empty if the call failed for another reason
      */
-    public static Optional<String> problem(String failure) {
+    public static Optional<String> describeCertificateProblem(String failure) {
         int begin = failure.indexOf(REJECTION_TEXT);
         int end = failure.indexOf(": ", Math.max(begin, 0));
         return begin < 0 || end < 0 ? Optional.empty() : Optional.of(failure.substring(end + 2));

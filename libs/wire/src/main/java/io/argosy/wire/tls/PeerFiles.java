@@ -19,8 +19,12 @@ public record PeerFiles(PemFiles certificate, Path caFile) {
      *
      * @param host the host at which other servers reach this server, or empty to skip host name verification
      */
-    public Optional<String> rejection(Optional<String> host) throws IOException, GeneralSecurityException {
-        return TlsHandshakeDryRun.rejection(
-                certificate.read(), PemCodec.certificates(caFile, PemFiles.text(caFile)), host, host.isEmpty());
+    public Optional<String> certificateRejectionReason(Optional<String> host)
+            throws IOException, GeneralSecurityException {
+        return TlsHandshakeDryRun.certificateRejectionReason(
+                certificate.read(),
+                PemCodec.parseCertificates(caFile, PemFiles.readText(caFile)),
+                host,
+                host.isEmpty());
     }
 }

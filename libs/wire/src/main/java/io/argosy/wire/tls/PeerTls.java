@@ -45,7 +45,7 @@ public final class PeerTls {
 
     private static final Logger log = LoggerFactory.getLogger(PeerTls.class);
 
-    private static final long HANDSHAKE_SECONDS = 10;
+    private static final long HANDSHAKE_TIMEOUT_SECONDS = 10;
 
     private final SecureRandom random;
     private final Optional<PeerFiles> files;
@@ -57,20 +57,20 @@ public final class PeerTls {
      */
     private final Set<String> verifiedServers = ConcurrentHashMap.newKeySet();
 
-    private volatile TlsContexts keys;
+    private volatile TlsContexts contexts;
 
     // The following fields are guarded by this.
     private List<byte[]> secrets;
-    private List<String> loadedFiles;
-    private Optional<CaMaterial> caIssued;
-    private String problem = "";
+    private List<String> loadedFileContents;
+    private Optional<CaMaterial> caMaterial;
+    private String lastReloadError = "";
 
     private record TlsContexts(
             SecretBoundCertificates secretBinding,
-            Content secretBoundCert,
+            Content clusterSecretCertificate,
             SslContext serverContext,
             SslContext clientContext,
-            SslContext toClientPorts) {}
+            SslContext clientPortOutboundContext) {}
 
     /** The CA-issued certificate and the trusted CA certificates, as loaded from their files. */
     private record CaMaterial(Content certificate, List<X509Certificate> caCertificates) {}
@@ -81,9 +81,9 @@ public final class PeerTls {
         this.files = files;
         this.use = use;
         this.secrets = secrets;
-        this.loadedFiles = readFiles(files);
-        this.caIssued = loadCaMaterial(files, loadedFiles);
-        this.keys = buildContexts(secrets, caIssued);
+        this.loadedFileContents = readFiles(files);
+        this.caMaterial = loadCaMaterial(files, loadedFileContents);
+        this.contexts = buildContexts(secrets, caMaterial);
     }
 
     /**
@@ -123,9 +123,9 @@ public final class PeerTls {
         }
         PemFiles own = files.get().certificate();
         return List.of(
-                PemFiles.text(own.certificateChain()),
-                PemFiles.text(own.key()),
-                PemFiles.text(files.get().caFile()));
+                PemFiles.readText(own.certificateChain()),
+                PemFiles.readText(own.key()),
+                PemFiles.readText(files.get().caFile()));
     }
 
     private static Optional<CaMaterial> loadCaMaterial(Optional<PeerFiles> files, List<String> texts)
@@ -134,14 +134,14 @@ public final class PeerTls {
             return Optional.empty();
         }
         return Optional.of(new CaMaterial(
-                files.get().certificate().content(texts.get(0), texts.get(1)),
-                PemCodec.certificates(files.get().caFile(), texts.get(2))));
+                files.get().certificate().parseContent(texts.get(0), texts.get(1)),
+                PemCodec.parseCertificates(files.get().caFile(), texts.get(2))));
     }
 
     /** Replaces the keys derived from the cluster secrets. Only new connections use the new keys. */
-    public synchronized void updateKeys(List<byte[]> changed) {
+    public synchronized void updateClusterSecretKeys(List<byte[]> changed) {
         try {
-            keys = buildContexts(changed, caIssued);
+            contexts = buildContexts(changed, caMaterial);
             secrets = changed;
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalStateException("previously valid certificates cannot be used", e);
@@ -150,7 +150,7 @@ public final class PeerTls {
 
     /** Returns the fingerprints of the accepted cluster secrets, newest last. They are safe to disclose. */
     public List<ByteString> secretFingerprints() {
-        return keys.secretBinding.fingerprints();
+        return contexts.secretBinding.fingerprints();
     }
 
     /**
@@ -160,17 +160,17 @@ public final class PeerTls {
     public synchronized void reload() {
         try {
             List<String> now = readFiles(files);
-            if (!now.equals(loadedFiles)) {
+            if (!now.equals(loadedFileContents)) {
                 Optional<CaMaterial> next = loadCaMaterial(files, now);
-                keys = buildContexts(secrets, next);
-                caIssued = next;
-                loadedFiles = now;
+                contexts = buildContexts(secrets, next);
+                caMaterial = next;
+                loadedFileContents = now;
                 log.info("loaded the changed certificates for servers");
             }
-            problem = "";
+            lastReloadError = "";
         } catch (IOException | GeneralSecurityException e) {
-            if (!problem.equals(e.toString())) {
-                problem = e.toString();
+            if (!lastReloadError.equals(e.toString())) {
+                lastReloadError = e.toString();
                 log.warn("the changed certificates for servers cannot be used, the previous ones stay in effect", e);
             }
         }
@@ -214,17 +214,18 @@ public final class PeerTls {
      *
      * @param rejections called on network threads with the address of each rejected caller and the reason
      */
-    public void applyTo(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
-        listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.serverContext, this::isServer, rejections))
-                .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+    public void enableTls(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
+        listener.protocolNegotiator(
+                        new PeerTlsNegotiator(() -> contexts.serverContext, this::isClusterServer, rejections))
+                .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /**
      * Returns an action that closes the gRPC connection with these attributes. The connection must have been accepted
      * on the port for other servers and tools.
      */
-    public static Runnable closerOf(Attributes attributes) {
-        return PeerTlsNegotiator.closerOf(attributes);
+    public static Runnable connectionCloserOf(Attributes attributes) {
+        return PeerTlsNegotiator.connectionCloserOf(attributes);
     }
 
     /**
@@ -236,18 +237,18 @@ public final class PeerTls {
     }
 
     /** Enables TLS on a channel that connects to another server's peer port, which carries traffic between servers. */
-    public void applyTo(NettyChannelBuilder channel) {
+    public void enableTls(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                channel, new OutboundNegotiator.Factory(() -> keys.clientContext, true));
+                channel, new OutboundNegotiator.Factory(() -> contexts.clientContext, true));
     }
 
     /**
      * Enables TLS on a channel that connects to another server's client port. That port has two certificates: one for
      * clients, and one that proves the cluster secret. The channel asks for the second.
      */
-    public void applyToClientPortChannel(NettyChannelBuilder channel) {
+    public void enableTlsToClientPort(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                channel, new OutboundNegotiator.Factory(() -> keys.toClientPorts, false));
+                channel, new OutboundNegotiator.Factory(() -> contexts.clientPortOutboundContext, false));
     }
 
     /**
@@ -256,7 +257,7 @@ public final class PeerTls {
      */
     public SslContextBuilder clientPortContext(Content shown) {
         return SslContextBuilder.forServer(
-                new DualCertificateKeyManager(() -> keys.secretBoundCert, shown, Kind.ISSUED));
+                new DualCertificateKeyManager(() -> contexts.clusterSecretCertificate, shown, Kind.ISSUED));
     }
 
     /**
@@ -267,25 +268,26 @@ public final class PeerTls {
             throws GeneralSecurityException {
         clientPort
                 .clientAuth(ClientAuth.OPTIONAL)
-                .trustManager(new UserCertTrustManager(caCertificates, this::isServer));
+                .trustManager(new UserCertTrustManager(caCertificates, this::isClusterServer));
     }
 
     /** Returns the user named by the client's certificate, or empty if the caller presented none or is a server. */
-    public Optional<String> user(SSLSession session) {
+    public Optional<String> certificateUserName(SSLSession session) {
         return UserCertTrustManager.clientCertificate(session)
-                .filter(certificate -> !isServer(certificate) && !CertificateAuthority.isForServer(certificate))
+                .filter(certificate ->
+                        !isClusterServer(certificate) && !CertificateAuthority.isServerCertificate(certificate))
                 .flatMap(UserCertTrustManager::commonName);
     }
 
     /** Returns whether the caller presented a certificate derived from the cluster secret, as servers do. */
-    public boolean isServer(SSLSession session) {
+    public boolean isClusterServer(SSLSession session) {
         return UserCertTrustManager.clientCertificate(session)
-                .filter(this::isServer)
+                .filter(this::isClusterServer)
                 .isPresent();
     }
 
-    private boolean isServer(X509Certificate certificate) {
-        return keys.secretBinding.isSecretBound(certificate);
+    private boolean isClusterServer(X509Certificate certificate) {
+        return contexts.secretBinding.isSecretBound(certificate);
     }
 
     /**
@@ -329,18 +331,18 @@ public final class PeerTls {
      * Negotiates TLS for each outbound connection with the current certificates.
      *
      * @param context supplies the current TLS context
-     * @param largeFrames whether the connection mostly carries large frames
+     * @param usesLargeFrames whether the connection mostly carries large frames
      */
-    private record OutboundNegotiator(Supplier<SslContext> context, boolean largeFrames)
+    private record OutboundNegotiator(Supplier<SslContext> context, boolean usesLargeFrames)
             implements InternalProtocolNegotiator.ProtocolNegotiator {
 
         /** Creates one negotiator for each channel. */
-        record Factory(Supplier<SslContext> context, boolean largeFrames)
+        record Factory(Supplier<SslContext> context, boolean usesLargeFrames)
                 implements InternalProtocolNegotiator.ClientFactory {
 
             @Override
             public InternalProtocolNegotiator.ProtocolNegotiator newNegotiator() {
-                return new OutboundNegotiator(context, largeFrames);
+                return new OutboundNegotiator(context, usesLargeFrames);
             }
 
             /** Returns no default port, because server addresses always include a port. */
@@ -354,21 +356,21 @@ public final class PeerTls {
          * Returns a TLS negotiator that uses the current certificates, and verifies the server's host name against the
          * name that this client connected to.
          */
-        private InternalProtocolNegotiator.ProtocolNegotiator now() {
+        private InternalProtocolNegotiator.ProtocolNegotiator currentNegotiator() {
             return InternalProtocolNegotiators.tls(context.get(), null, null);
         }
 
         @Override
         public AsciiString scheme() {
-            return now().scheme();
+            return currentNegotiator().scheme();
         }
 
         @Override
         public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
-            if (largeFrames) {
+            if (usesLargeFrames) {
                 WholeFrameEncryption.install(grpcHandler);
             }
-            return now().newHandler(grpcHandler);
+            return currentNegotiator().newHandler(grpcHandler);
         }
 
         /** Does nothing, because the negotiator holds no resources. */

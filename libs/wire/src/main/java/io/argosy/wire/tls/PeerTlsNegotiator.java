@@ -38,28 +38,28 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
     private static final int REASON_CHARS_MAX = 300;
 
     private static final Attributes.Key<ConnectionGuard> GUARD_KEY = Attributes.Key.create("argosy-peer");
-    private static final Attributes.Key<Http2FrameSizeUpgrade> LARGE_FRAMES =
+    private static final Attributes.Key<Http2FrameSizeUpgrade> FRAME_SIZE_UPGRADE_KEY =
             Attributes.Key.create("argosy-large-frames");
 
     private final Supplier<SslContext> context;
-    private final Predicate<SSLSession> isSecretBound;
+    private final Predicate<SSLSession> usesClusterSecretCertificate;
     private final BiConsumer<SocketAddress, String> rejectionListener;
     private final PreAuthConnectionLimiter preAuthLimiter = new PreAuthConnectionLimiter();
 
     /**
      * @param context supplies the current TLS context for each new connection
-     * @param isSecretBound tests whether the caller presented a certificate derived from the cluster secret
+     * @param usesClusterSecretCertificate tests whether the caller presented a certificate derived from the cluster secret
      */
     PeerTlsNegotiator(
             Supplier<SslContext> context,
-            Predicate<SSLSession> isSecretBound,
+            Predicate<SSLSession> usesClusterSecretCertificate,
             BiConsumer<SocketAddress, String> rejectionListener) {
         this.context = context;
-        this.isSecretBound = isSecretBound;
+        this.usesClusterSecretCertificate = usesClusterSecretCertificate;
         this.rejectionListener = rejectionListener;
     }
 
-    static Runnable closerOf(Attributes attributes) {
+    static Runnable connectionCloserOf(Attributes attributes) {
         return guardOf(attributes)::disconnect;
     }
 
@@ -69,7 +69,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
      */
     static void markAuthenticated(Attributes attributes) {
         guardOf(attributes).markAuthenticated();
-        Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
+        Objects.requireNonNull(attributes.get(FRAME_SIZE_UPGRADE_KEY)).enable();
     }
 
     private static ConnectionGuard guardOf(Attributes attributes) {
@@ -84,7 +84,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
      * Describes a handshake failure by its certificate error or root cause, because the wrapping exceptions add no
      * information.
      */
-    private static String reason(Throwable failure) {
+    private static String describeFailure(Throwable failure) {
         Throwable cause = failure;
         while (cause.getCause() != null && !(cause instanceof CertificateException)) {
             cause = cause.getCause();
@@ -112,8 +112,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
     private final class PeerProtocolDetector extends TlsDetector {
 
         private final GrpcHttp2ConnectionHandler grpcHandler;
-        private final ConnectionGuard caller = preAuthLimiter.newGuard();
-        private @Nullable Http2FrameSizeUpgrade largeFrames;
+        private final ConnectionGuard connectionGuard = preAuthLimiter.newGuard();
+        private @Nullable Http2FrameSizeUpgrade frameSizeUpgrade;
 
         PeerProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
             this.grpcHandler = grpcHandler;
@@ -121,15 +121,15 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
 
         @Override
         public void handlerAdded(ChannelHandlerContext channel) {
-            largeFrames = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
-            channel.pipeline().addFirst(caller);
+            frameSizeUpgrade = Http2FrameSizeUpgrade.prepare(channel.channel(), grpcHandler);
+            channel.pipeline().addFirst(connectionGuard);
         }
 
         @Override
         protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
             Attributes attributes = InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-                    .set(GUARD_KEY, caller)
-                    .set(LARGE_FRAMES, Objects.requireNonNull(largeFrames))
+                    .set(GUARD_KEY, connectionGuard)
+                    .set(FRAME_SIZE_UPGRADE_KEY, Objects.requireNonNull(frameSizeUpgrade))
                     .build();
             return InternalProtocolNegotiationEvent.withAttributes(event, attributes);
         }
@@ -147,9 +147,9 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
             SocketAddress address = channel.channel().remoteAddress();
             var unused = tls.handshakeFuture().addListener(handshake -> {
                 if (!handshake.isSuccess()) {
-                    rejectionListener.accept(address, reason(handshake.cause()));
-                } else if (isSecretBound.test(tls.engine().getSession())) {
-                    caller.markAuthenticated();
+                    rejectionListener.accept(address, describeFailure(handshake.cause()));
+                } else if (usesClusterSecretCertificate.test(tls.engine().getSession())) {
+                    connectionGuard.markAuthenticated();
                 }
             });
         }

@@ -37,13 +37,13 @@ final class PeerTrustManager extends BaseTrustManager {
         this.issuers = known.toArray(X509Certificate[]::new);
     }
 
-    private boolean isSecretBound(X509Certificate[] chain) {
+    private boolean isDerivedFromClusterSecret(X509Certificate[] chain) {
         return secretBinding.filter(counts -> counts.isSecretBound(chain[0])).isPresent();
     }
 
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
-        if (!isSecretBound(chain)) {
+        if (!isDerivedFromClusterSecret(chain)) {
             try {
                 caTrust.checkClientTrusted(chain, keyType);
             } catch (CertificateException e) {
@@ -54,7 +54,7 @@ final class PeerTrustManager extends BaseTrustManager {
 
     @Override
     void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine) throws CertificateException {
-        if (!isSecretBound(chain)) {
+        if (!isDerivedFromClusterSecret(chain)) {
             try {
                 caTrust.checkServerTrusted(
                         chain,

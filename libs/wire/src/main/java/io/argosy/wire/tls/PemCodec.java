@@ -28,15 +28,15 @@ public final class PemCodec {
     private PemCodec() {}
 
     public static String of(X509Certificate certificate) throws GeneralSecurityException {
-        return text("CERTIFICATE", certificate.getEncoded());
+        return encodeBlock("CERTIFICATE", certificate.getEncoded());
     }
 
     /** Encodes the key as PKCS #8. */
     public static String of(PrivateKey key) {
-        return text("PRIVATE KEY", key.getEncoded());
+        return encodeBlock("PRIVATE KEY", key.getEncoded());
     }
 
-    private static String text(String type, byte[] content) {
+    private static String encodeBlock(String type, byte[] content) {
         return "-----BEGIN " + type + "-----\n"
                 + Base64.getMimeEncoder(LINE_CHARS, new byte[] {'\n'}).encodeToString(content)
                 + "\n-----END " + type + "-----\n";
@@ -49,7 +49,7 @@ public final class PemCodec {
      * @return at least one certificate
      * @throws GeneralSecurityException if the file has no certificate or a corrupt certificate
      */
-    public static List<X509Certificate> certificates(Path file, String text) throws GeneralSecurityException {
+    public static List<X509Certificate> parseCertificates(Path file, String text) throws GeneralSecurityException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<X509Certificate> found = new ArrayList<>();
         Matcher block = CERTIFICATE.matcher(text);

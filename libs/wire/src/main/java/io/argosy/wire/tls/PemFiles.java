@@ -37,7 +37,7 @@ public record PemFiles(Path certificateChain, Path key) {
      * @throws GeneralSecurityException if a file is invalid, or the key does not match the certificate
      */
     public Content read() throws IOException, GeneralSecurityException {
-        return content(text(certificateChain), text(key));
+        return parseContent(readText(certificateChain), readText(key));
     }
 
     /**
@@ -46,12 +46,12 @@ public record PemFiles(Path certificateChain, Path key) {
      */
     public Optional<String> rejectionReasonFor(String host) throws IOException, GeneralSecurityException {
         Content content = read();
-        return TlsHandshakeDryRun.rejection(content, content.chain(), Optional.of(host), false);
+        return TlsHandshakeDryRun.certificateRejectionReason(content, content.chain(), Optional.of(host), false);
     }
 
     /** Parses file contents that were already read, with the same checks as {@link #read}. */
-    public Content content(String chainText, String keyText) throws GeneralSecurityException {
-        List<X509Certificate> chain = PemCodec.certificates(certificateChain, chainText);
+    public Content parseContent(String chainText, String keyText) throws GeneralSecurityException {
+        List<X509Certificate> chain = PemCodec.parseCertificates(certificateChain, chainText);
         PrivateKey read = PemKeyParser.read(key, keyText);
         if (!PemCodec.isKeyPair(chain.get(0), read)) {
             throw new GeneralSecurityException(
@@ -61,7 +61,7 @@ public record PemFiles(Path certificateChain, Path key) {
     }
 
     /** Reads a PEM file as ISO-8859-1, because the text between its blocks can be in any encoding. */
-    public static String text(Path file) throws IOException {
+    public static String readText(Path file) throws IOException {
         return new String(TextFileDecoder.toUtf8(Files.readAllBytes(file)), StandardCharsets.ISO_8859_1);
     }
 }

@@ -28,11 +28,12 @@ final class PemKeyParser {
      * The word that identifies a password-protected key. It appears in the PEM block type for PKCS #8, and in the
      * block's headers for the older RSA and EC formats.
      */
-    private static final String ENCRYPTED = "ENCRYPTED";
+    private static final String ENCRYPTED_KEY_MARKER = "ENCRYPTED";
 
-    private static final byte[] NO_PARAMETERS = {0x05, 0x00};
-    private static final byte[] RSA = DerEncoder.sequence(DerEncoder.identifier("1.2.840.113549.1.1.1"), NO_PARAMETERS);
-    private static final byte[] EC = DerEncoder.identifier("1.2.840.10045.2.1");
+    private static final byte[] NULL_ALGORITHM_PARAMETERS = {0x05, 0x00};
+    private static final byte[] RSA_OID =
+            DerEncoder.sequence(DerEncoder.objectIdentifier("1.2.840.113549.1.1.1"), NULL_ALGORITHM_PARAMETERS);
+    private static final byte[] EC_OID = DerEncoder.objectIdentifier("1.2.840.10045.2.1");
 
     private static final int CURVE_TAG = 0xa0;
 
@@ -50,12 +51,12 @@ final class PemKeyParser {
             throw new GeneralSecurityException("there is no private key in " + file + ", which must be a PEM file");
         }
         String kind = block.group(1).trim();
-        if (kind.equals(ENCRYPTED) || block.group(2).contains(ENCRYPTED)) {
+        if (kind.equals(ENCRYPTED_KEY_MARKER) || block.group(2).contains(ENCRYPTED_KEY_MARKER)) {
             throw new GeneralSecurityException("the key in " + file
                     + " has a password, which a server cannot ask for at startup; 'openssl pkey -in " + file
                     + " -out NEW' writes it without one");
         }
-        return key(file, toPkcs8(file, kind, block.group(2)));
+        return decodePkcs8Key(file, toPkcs8(file, kind, block.group(2)));
     }
 
     private static byte[] toPkcs8(Path file, String kind, String text) throws GeneralSecurityException {
@@ -63,9 +64,10 @@ final class PemKeyParser {
             byte[] content = Base64.getMimeDecoder().decode(text);
             return switch (kind) {
                 case "" -> content;
-                case "RSA" -> toPkcs8(RSA, content);
-                case "EC" -> toPkcs8(DerEncoder.sequence(EC, curve(ByteBuffer.wrap(content))), content);
-                default -> throw unusableKey(file);
+                case "RSA" -> toPkcs8(RSA_OID, content);
+                case "EC" ->
+                    toPkcs8(DerEncoder.sequence(EC_OID, readCurveParameter(ByteBuffer.wrap(content))), content);
+                default -> throw unusableKeyError(file);
             };
         } catch (IllegalArgumentException | BufferUnderflowException e) {
             throw new GeneralSecurityException("the key in " + file + " is corrupt", e);
@@ -73,11 +75,11 @@ final class PemKeyParser {
     }
 
     private static byte[] toPkcs8(byte[] algorithm, byte[] content) {
-        return DerEncoder.sequence(DerEncoder.integer(BigInteger.ZERO), algorithm, DerEncoder.octets(content));
+        return DerEncoder.sequence(DerEncoder.integer(BigInteger.ZERO), algorithm, DerEncoder.octetString(content));
     }
 
     /** Returns the curve parameter of an EC key, which follows the version and the private value. */
-    private static byte[] curve(ByteBuffer key) {
+    private static byte[] readCurveParameter(ByteBuffer key) {
         readElementLength(key);
         while (true) {
             int tag = key.get(key.position()) & 0xff;
@@ -106,14 +108,14 @@ final class PemKeyParser {
         return length;
     }
 
-    private static PrivateKey key(Path file, byte[] wrapped) throws GeneralSecurityException {
+    private static PrivateKey decodePkcs8Key(Path file, byte[] wrapped) throws GeneralSecurityException {
         PKCS8EncodedKeySpec content = new PKCS8EncodedKeySpec(wrapped);
-        Optional<PrivateKey> key = key("EC", content);
-        return (key.isPresent() ? key : key("RSA", content)).orElseThrow(() -> unusableKey(file));
+        Optional<PrivateKey> key = decodePkcs8Key("EC", content);
+        return (key.isPresent() ? key : decodePkcs8Key("RSA", content)).orElseThrow(() -> unusableKeyError(file));
     }
 
     /** Decodes the key, or returns empty if it is not a valid key of this algorithm. */
-    private static Optional<PrivateKey> key(String algorithm, PKCS8EncodedKeySpec content)
+    private static Optional<PrivateKey> decodePkcs8Key(String algorithm, PKCS8EncodedKeySpec content)
             throws GeneralSecurityException {
         try {
             return Optional.of(KeyFactory.getInstance(algorithm).generatePrivate(content));
@@ -122,7 +124,7 @@ final class PemKeyParser {
         }
     }
 
-    private static GeneralSecurityException unusableKey(Path file) {
+    private static GeneralSecurityException unusableKeyError(Path file) {
         return new GeneralSecurityException("the key in " + file
                 + " is corrupt, or neither an RSA nor an EC key, which are the only types that clients"
                 + " accept; 'openssl ecparam -name prime256v1 -genkey -noout -out NEW' creates one, which"

@@ -21,7 +21,7 @@ final class PreAuthConnectionLimiter {
     static final int CONNECTIONS_MAX = 200;
 
     /** The limit before authentication. A handshake with a long certificate chain needs about a third of it. */
-    static final int BYTES_MAX = 16 << 10;
+    static final int BYTES_BEFORE_AUTH_MAX = 16 << 10;
 
     /**
      * The time after which a connection that is still unauthenticated is closed. It covers the TLS handshake and any
@@ -30,7 +30,7 @@ final class PreAuthConnectionLimiter {
     static final long AUTH_TIMEOUT_SECONDS = 20;
 
     /** The unauthenticated connections in order of arrival. Guarded by the set itself. */
-    private final Set<ConnectionGuard> unauthenticated = new LinkedHashSet<>();
+    private final Set<ConnectionGuard> unauthenticatedConnections = new LinkedHashSet<>();
 
     ConnectionGuard newGuard() {
         return new ConnectionGuard();
@@ -38,10 +38,10 @@ final class PreAuthConnectionLimiter {
 
     private void add(ConnectionGuard caller) {
         Optional<ConnectionGuard> oldest = Optional.empty();
-        synchronized (unauthenticated) {
-            unauthenticated.add(caller);
-            if (unauthenticated.size() > CONNECTIONS_MAX) {
-                Iterator<ConnectionGuard> inOrder = unauthenticated.iterator();
+        synchronized (unauthenticatedConnections) {
+            unauthenticatedConnections.add(caller);
+            if (unauthenticatedConnections.size() > CONNECTIONS_MAX) {
+                Iterator<ConnectionGuard> inOrder = unauthenticatedConnections.iterator();
                 oldest = Optional.of(inOrder.next());
                 inOrder.remove();
             }
@@ -50,8 +50,8 @@ final class PreAuthConnectionLimiter {
     }
 
     private void remove(ConnectionGuard caller) {
-        synchronized (unauthenticated) {
-            unauthenticated.remove(caller);
+        synchronized (unauthenticatedConnections) {
+            unauthenticatedConnections.remove(caller);
         }
     }
 
@@ -62,7 +62,7 @@ final class PreAuthConnectionLimiter {
     final class ConnectionGuard extends ChannelInboundHandlerAdapter {
 
         private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
-        private long bytes;
+        private long receivedBytes;
         private Optional<Future<?>> timeoutTask = Optional.empty();
 
         @Override
@@ -86,12 +86,12 @@ final class PreAuthConnectionLimiter {
         public void channelRead(ChannelHandlerContext context, Object message) {
             // Check the byte limit before counting the current read. This read may complete the TLS handshake and
             // already contain application data, which must not count against the limit for unauthenticated connections.
-            if (bytes > BYTES_MAX) {
+            if (receivedBytes > BYTES_BEFORE_AUTH_MAX) {
                 ReferenceCountUtil.release(message);
                 disconnect();
                 return;
             }
-            bytes += message instanceof ByteBuf read ? read.readableBytes() : 0;
+            receivedBytes += message instanceof ByteBuf read ? read.readableBytes() : 0;
             context.fireChannelRead(message);
         }
 

@@ -16,8 +16,8 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
 
     private static final int PREFACE_BYTES = 24;
     private static final int FRAME_HEADER_BYTES = 9;
-    private static final int HEADERS = 1;
-    private static final int SETTINGS = 4;
+    private static final int HEADERS_FRAME_TYPE = 1;
+    private static final int SETTINGS_FRAME_TYPE = 4;
     private static final int END_OF_STREAM_AND_HEADERS = 1 | 4;
 
     /** The header {@code :status 200}, as an index into the HPACK static table. */
@@ -36,7 +36,7 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
         if (!prefaceHandled) {
             prefaceHandled = true;
-            write(context, SETTINGS, 0, 0, context.alloc().buffer());
+            writeFrame(context, SETTINGS_FRAME_TYPE, 0, 0, context.alloc().buffer());
         }
         int skipped = Math.min(skippedBytes, in.readableBytes());
         in.skipBytes(skipped);
@@ -48,16 +48,16 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
         int type = in.readUnsignedByte();
         in.skipBytes(1);
         int stream = in.readInt();
-        if (type == HEADERS) {
+        if (type == HEADERS_FRAME_TYPE) {
             ByteBuf response = context.alloc().buffer().writeByte(STATUS_200);
-            header(response, "content-type", "application/grpc");
-            header(response, "grpc-status", Integer.toString(Status.Code.UNAVAILABLE.value()));
-            header(response, "grpc-message", reason);
-            write(context, HEADERS, END_OF_STREAM_AND_HEADERS, stream, response);
+            writeHeader(response, "content-type", "application/grpc");
+            writeHeader(response, "grpc-status", Integer.toString(Status.Code.UNAVAILABLE.value()));
+            writeHeader(response, "grpc-message", reason);
+            writeFrame(context, HEADERS_FRAME_TYPE, END_OF_STREAM_AND_HEADERS, stream, response);
         }
     }
 
-    private static void write(ChannelHandlerContext context, int type, int flags, int stream, ByteBuf payload) {
+    private static void writeFrame(ChannelHandlerContext context, int type, int flags, int stream, ByteBuf payload) {
         ByteBuf frame = context.alloc()
                 .buffer(FRAME_HEADER_BYTES + payload.readableBytes())
                 .writeMedium(payload.readableBytes())
@@ -69,17 +69,17 @@ final class RejectedConnectionHandler extends ByteToMessageDecoder {
         var unused = context.writeAndFlush(frame);
     }
 
-    private static void header(ByteBuf out, String name, String value) {
+    private static void writeHeader(ByteBuf out, String name, String value) {
         out.writeByte(0);
-        text(out, name);
-        text(out, value);
+        writeHpackString(out, name);
+        writeHpackString(out, value);
     }
 
     /**
      * Writes an HPACK string: its length, followed by its characters. A length below 127 takes one byte. A larger
      * length is written as 127, followed by the excess in 7-bit groups, least significant first.
      */
-    private static void text(ByteBuf out, String text) {
+    private static void writeHpackString(ByteBuf out, String text) {
         int more = text.length() - 127;
         out.writeByte(Math.min(127, text.length()));
         while (more >= 128) {

@@ -64,16 +64,16 @@ final class SecretBoundCertificates {
                 ISSUED_AT,
                 random,
                 publicKey -> IntStream.range(0, keys.size())
-                        .mapToObj(i ->
-                                CertificateWriter.extension(EXTENSION_OIDS.get(i), secretProof(publicKey, keys.get(i))))
+                        .mapToObj(i -> CertificateWriter.encodeExtension(
+                                EXTENSION_OIDS.get(i), secretProof(publicKey, keys.get(i))))
                         .toList());
     }
 
     private static byte[] secretProof(PublicKey publicKey, byte[] key) {
-        return DerEncoder.octets(Hmac.SHA256.sign(key, publicKey.getEncoded()));
+        return DerEncoder.octetString(Hmac.SHA256.sign(key, publicKey.getEncoded()));
     }
 
-    private void check(X509Certificate[] chain) throws CertificateException {
+    private void verifyChain(X509Certificate[] chain) throws CertificateException {
         if (secretProofs(chain[0]).isEmpty()) {
             throw rejection(
                     Status.UNIMPLEMENTED,
@@ -92,7 +92,7 @@ final class SecretBoundCertificates {
     boolean isSecretBound(X509Certificate certificate) {
         List<byte[]> shown = secretProofs(certificate);
         return keys.stream()
-                .map(key -> DerEncoder.octets(secretProof(certificate.getPublicKey(), key)))
+                .map(key -> DerEncoder.octetString(secretProof(certificate.getPublicKey(), key)))
                 .anyMatch(mark -> shown.stream().anyMatch(other -> MessageDigest.isEqual(mark, other)));
     }
 
@@ -115,13 +115,13 @@ final class SecretBoundCertificates {
         return new BaseTrustManager() {
             @Override
             void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
-                check(chain);
+                verifyChain(chain);
             }
 
             @Override
             void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine)
                     throws CertificateException {
-                check(chain);
+                verifyChain(chain);
             }
         };
     }

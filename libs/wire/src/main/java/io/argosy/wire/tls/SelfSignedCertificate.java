@@ -25,7 +25,7 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
 
     static final int DNS_NAME_TAG = 0x82;
     static final int IP_ADDRESS_TAG = 0x87;
-    static final String ALTERNATIVE_NAMES = "2.5.29.17";
+    static final String SUBJECT_ALT_NAMES_OID = "2.5.29.17";
 
     /**
      * Creates a certificate for {@code localhost} and {@code 127.0.0.1} that is valid from one day ago for ten years.
@@ -38,7 +38,7 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
         byte[] localNames = DerEncoder.sequence(
                 DerEncoder.tagged(DNS_NAME_TAG, "localhost".getBytes(StandardCharsets.US_ASCII)),
                 DerEncoder.tagged(IP_ADDRESS_TAG, new byte[] {127, 0, 0, 1}));
-        byte[] extension = CertificateWriter.extension(ALTERNATIVE_NAMES, localNames);
+        byte[] extension = CertificateWriter.encodeExtension(SUBJECT_ALT_NAMES_OID, localNames);
         return create(name, now, random, key -> List.of(extension));
     }
 

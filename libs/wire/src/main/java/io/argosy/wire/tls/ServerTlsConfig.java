@@ -16,14 +16,18 @@ import java.util.Optional;
  * @param files the certificate for the client port; if empty, a self-signed certificate is generated at startup
  * @param caFile the PEM file of the CA whose client certificates authenticate users; if empty, no client certificate
  *     is requested
- * @param clients whether clients must use TLS
- * @param peers REQUIRED to accept only CA-issued certificates from other servers and tools; PREFERRED to accept their
+ * @param clientTlsUse whether clients must use TLS
+ * @param peerTlsUse REQUIRED to accept only CA-issued certificates from other servers and tools; PREFERRED to accept their
  *     self-signed certificates too
  * @param peerFiles the CA-issued certificate and the CA for connections with other servers and tools; empty if no CA is
  *     used
  */
 public record ServerTlsConfig(
-        Optional<PemFiles> files, Optional<Path> caFile, TlsUse clients, TlsUse peers, Optional<PeerFiles> peerFiles) {
+        Optional<PemFiles> files,
+        Optional<Path> caFile,
+        TlsUse clientTlsUse,
+        TlsUse peerTlsUse,
+        Optional<PeerFiles> peerFiles) {
 
     public static final ServerTlsConfig DEFAULT = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
@@ -52,12 +56,12 @@ public record ServerTlsConfig(
         if (peerFiles.isPresent()) {
             PeerFiles shown = peerFiles.get();
             Path file = shown.certificate().certificateChain();
-            Optional<String> rejection = shown.rejection(Optional.empty());
+            Optional<String> rejection = shown.certificateRejectionReason(Optional.empty());
             rejection.ifPresent(reason -> warnings.add("other servers reject the certificate in " + file
                     + " (peer.tlsCertificate), because it is not valid for the CA in " + shown.caFile()
                     + " (peer.tlsCa): " + reason));
             for (String host : rejection.isPresent() ? List.<String>of() : forPeers) {
-                shown.rejection(Optional.of(host))
+                shown.certificateRejectionReason(Optional.of(host))
                         .ifPresent(reason -> warnings.add("other servers reject the certificate in " + file
                                 + " (peer.tlsCertificate), because they reach this one at " + host
                                 + ", which it does not name: " + reason));

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class TlsHandshakeDryRun {
 
     /** The buffer size for one flight of handshake messages, enough for the certificates of both sides. */
-    private static final int FLIGHT_BYTES = 1 << 18;
+    private static final int HANDSHAKE_BUFFER_BYTES = 1 << 18;
 
     private TlsHandshakeDryRun() {}
 
@@ -35,7 +35,7 @@ final class TlsHandshakeDryRun {
      * @param mutual whether the certificate is also checked as a client certificate
      * @return the reason for the rejection, or empty if the certificate is accepted
      */
-    static Optional<String> rejection(
+    static Optional<String> certificateRejectionReason(
             Content own, List<X509Certificate> authorities, Optional<String> host, boolean mutual)
             throws GeneralSecurityException, IOException {
         SSLContext context = SSLContext.getInstance("TLS");
@@ -64,19 +64,19 @@ final class TlsHandshakeDryRun {
     }
 
     private static void runHandshake(SSLEngine client, SSLEngine server) throws SSLException {
-        ByteBuffer toServer = ByteBuffer.allocate(FLIGHT_BYTES);
-        ByteBuffer toClient = ByteBuffer.allocate(FLIGHT_BYTES);
+        ByteBuffer toServer = ByteBuffer.allocate(HANDSHAKE_BUFFER_BYTES);
+        ByteBuffer toClient = ByteBuffer.allocate(HANDSHAKE_BUFFER_BYTES);
         client.beginHandshake();
         server.beginHandshake();
         boolean moved = true;
         while (moved) {
-            moved = advance(client, toClient, toServer);
-            moved |= advance(server, toServer, toClient);
+            moved = advanceHandshake(client, toClient, toServer);
+            moved |= advanceHandshake(server, toServer, toClient);
         }
     }
 
     /** Advances one side of the handshake as far as possible, and returns whether it made progress. */
-    private static boolean advance(SSLEngine side, ByteBuffer in, ByteBuffer out) throws SSLException {
+    private static boolean advanceHandshake(SSLEngine side, ByteBuffer in, ByteBuffer out) throws SSLException {
         boolean moved = false;
         while (true) {
             @Nullable SSLEngineResult result;
@@ -90,7 +90,7 @@ final class TlsHandshakeDryRun {
                 case NEED_WRAP -> result = side.wrap(ByteBuffer.allocate(0), out);
                 default -> {
                     in.flip();
-                    result = in.hasRemaining() ? side.unwrap(in, ByteBuffer.allocate(FLIGHT_BYTES)) : null;
+                    result = in.hasRemaining() ? side.unwrap(in, ByteBuffer.allocate(HANDSHAKE_BUFFER_BYTES)) : null;
                     in.compact();
                 }
             }

@@ -17,7 +17,7 @@ public enum TlsUse {
     REQUIRED;
 
     /** The advice for a CLI user whose request needs TLS. */
-    public static final String CLI_ADVICE =
+    public static final String TLS_REQUIRED_CLI_HINT =
             "add --tls-ca FILE for a private CA, as after 'argosy tls init', --tls for a"
                     + " public CA, or --tls-insecure for a self-signed certificate";
 }

@@ -17,17 +17,17 @@ import javax.net.ssl.X509ExtendedTrustManager;
 final class UserCertTrustManager extends BaseTrustManager {
 
     private final X509ExtendedTrustManager caTrust;
-    private final Predicate<X509Certificate> isServer;
+    private final Predicate<X509Certificate> isServerCertificate;
 
     /**
      * Creates a trust manager that accepts user certificates from the given CAs.
      *
-     * @param isServer tests whether a certificate belongs to a server of this cluster, in which case it needs no CA
+     * @param isServerCertificate tests whether a certificate belongs to a server of this cluster, in which case it needs no CA
      */
-    UserCertTrustManager(List<X509Certificate> authorities, Predicate<X509Certificate> isServer)
+    UserCertTrustManager(List<X509Certificate> authorities, Predicate<X509Certificate> isServerCertificate)
             throws GeneralSecurityException {
         this.caTrust = BaseTrustManager.of(authorities);
-        this.isServer = isServer;
+        this.isServerCertificate = isServerCertificate;
     }
 
     /** Returns the client's certificate, or empty if it presented none. */
@@ -53,7 +53,7 @@ final class UserCertTrustManager extends BaseTrustManager {
 
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
-        if (!isServer.test(chain[0])) {
+        if (!isServerCertificate.test(chain[0])) {
             caTrust.checkClientTrusted(chain, keyType);
         }
     }

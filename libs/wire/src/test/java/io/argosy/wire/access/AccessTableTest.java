@@ -64,7 +64,7 @@ class AccessTableTest {
                 .build();
     }
 
-    private static String header(String credential, String signature) {
+    private static String authorizationHeader(String credential, String signature) {
         return "MQv2-HMAC-SHA1 Credential=" + credential + ", SignedHeaders=x-mq-date-time, Signature=" + signature;
     }
 
@@ -75,23 +75,23 @@ class AccessTableTest {
 
         assertThat(withoutSecrets.canVerifySignatures()).isTrue();
         assertThat(withoutSecrets
-                        .identify(header("shop", SIGNATURE), SIGNED_DATE)
+                        .identify(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
                         .isUnknownKey())
                 .isTrue();
     }
 
     @Test
     void permissionArgumentsAreShellQuoted() {
-        assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toArguments())
+        assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toCliArguments())
                 .isEqualTo("publish topic:orders");
         assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders|eu")
-                        .toArguments())
+                        .toCliArguments())
                 .isEqualTo("publish \"topic:orders|eu\"");
     }
 
     @Test
     void cachedSignatureIsValidOnlyForTheSameRequest() {
-        String header = header("shop", SIGNATURE);
+        String header = authorizationHeader("shop", SIGNATURE);
         assertThat(table.identify(header, SIGNED_DATE).user()).isEqualTo("shop");
 
         assertThat(table.identify(header, "20260131T120001Z").isAuthenticated()).isFalse();
@@ -104,12 +104,14 @@ class AccessTableTest {
 
     @Test
     void everySecretOfAUserWorksWithEveryClientSignatureFormat() {
-        assertThat(table.identify(header("shop", SIGNATURE), SIGNED_DATE).user())
-                .isEqualTo("shop");
-        assertThat(table.identify(header("shop//Rocketmq", SIGNATURE.toUpperCase(Locale.ROOT)), SIGNED_DATE)
+        assertThat(table.identify(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
-        assertThat(table.identify(header("shop/cn-hangzhou/RocketMQ", SIGNATURE), SIGNED_DATE)
+        assertThat(table.identify(
+                                authorizationHeader("shop//Rocketmq", SIGNATURE.toUpperCase(Locale.ROOT)), SIGNED_DATE)
+                        .user())
+                .isEqualTo("shop");
+        assertThat(table.identify(authorizationHeader("shop/cn-hangzhou/RocketMQ", SIGNATURE), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
     }
@@ -126,33 +128,43 @@ class AccessTableTest {
         String withMark = "12701955163d31ca724edc23984b058fbb2763fd";
 
         for (String user : new String[] {"marked", "shop"}) {
-            assertThat(marked.identify(header(user, SIGNATURE), SIGNED_DATE).user())
+            assertThat(marked.identify(authorizationHeader(user, SIGNATURE), SIGNED_DATE)
+                            .user())
                     .isEqualTo(user);
-            assertThat(marked.identify(header(user, withMark), SIGNED_DATE).user())
+            assertThat(marked.identify(authorizationHeader(user, withMark), SIGNED_DATE)
+                            .user())
                     .isEqualTo(user);
         }
-        assertThat(marked.identify(header("empty", SIGNATURE), SIGNED_DATE).isAuthenticated())
+        assertThat(marked.identify(authorizationHeader("empty", SIGNATURE), SIGNED_DATE)
+                        .isAuthenticated())
                 .isFalse();
     }
 
     @Test
     void invalidSignatureIdentifiesNoUserAndReportsWhy() {
         assertThat(table.identify("", "")).isEqualTo(AuthenticationResult.NONE);
-        assertThat(table.identify(header("", SIGNATURE), SIGNED_DATE)).isEqualTo(AuthenticationResult.NONE);
+        assertThat(table.identify(authorizationHeader("", SIGNATURE), SIGNED_DATE))
+                .isEqualTo(AuthenticationResult.NONE);
         for (String wrong : new String[] {
-            header("shop", SIGNATURE.replace('0', '1') + "0"), header("shop", "zz"), header("other", SIGNATURE), "shop"
+            authorizationHeader("shop", SIGNATURE.replace('0', '1') + "0"),
+            authorizationHeader("shop", "zz"),
+            authorizationHeader("other", SIGNATURE),
+            "shop"
         }) {
             AuthenticationResult identity = table.identify(wrong, SIGNED_DATE);
             assertThat(identity.isAuthenticated()).as(wrong).isFalse();
-            assertThat(identity.problem()).as(wrong).isNotBlank();
+            assertThat(identity.failureReason()).as(wrong).isNotBlank();
         }
-        assertThat(table.identify(header("shop", SIGNATURE), "20260131T120001Z").problem())
+        assertThat(table.identify(authorizationHeader("shop", SIGNATURE), "20260131T120001Z")
+                        .failureReason())
                 .isEqualTo("there is no user 'shop' with this secret");
-        assertThat(table.identify(header("gone", SIGNATURE), SIGNED_DATE).problem())
+        assertThat(table.identify(authorizationHeader("gone", SIGNATURE), SIGNED_DATE)
+                        .failureReason())
                 .isEqualTo("user 'gone' is disabled");
     }
 
-    private static ClientHeaders client(String authorization, String certified, long sinceMillis, long startMillis) {
+    private static ClientHeaders clientHeaders(
+            String authorization, String certified, long sinceMillis, long startMillis) {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
         headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED_DATE);
@@ -163,16 +175,17 @@ class AccessTableTest {
     }
 
     private AuthenticationResult identifyByCertificate(String user) {
-        return table.identify(client("", user, 1, 1));
+        return table.identify(clientHeaders("", user, 1, 1));
     }
 
     @Test
     void certificateIdentifiesOnlyAnExistingUser() {
         assertThat(identifyByCertificate("shop").user()).isEqualTo("shop");
-        assertThat(identifyByCertificate("gone").problem()).isEqualTo("user 'gone' is disabled");
-        assertThat(identifyByCertificate("stranger").problem()).startsWith("there is no user 'stranger'");
+        assertThat(identifyByCertificate("gone").failureReason()).isEqualTo("user 'gone' is disabled");
+        assertThat(identifyByCertificate("stranger").failureReason()).startsWith("there is no user 'stranger'");
         assertThat(identifyByCertificate("stranger").isUnknownKey()).isFalse();
-        assertThat(table.identify(client(header("shop", "0000"), "shop", 1, 1)).isAuthenticated())
+        assertThat(table.identify(clientHeaders(authorizationHeader("shop", "0000"), "shop", 1, 1))
+                        .isAuthenticated())
                 .as("a wrong access key counts first")
                 .isFalse();
     }
@@ -183,9 +196,10 @@ class AccessTableTest {
         since.getUsersBuilder(0).setCertificatesSinceMillis(5000);
         AccessTable later = AccessTable.of(since.build(), CLUSTER);
 
-        assertThat(later.identify(client("", "shop", 4000, 1)).problem()).contains("revoked", "'shop'");
-        assertThat(later.identify(client("", "shop", 5000, 1)).user()).isEqualTo("shop");
-        assertThat(later.identify(client(header("shop", SIGNATURE), "shop", 4000, 1))
+        assertThat(later.identify(clientHeaders("", "shop", 4000, 1)).failureReason())
+                .contains("revoked", "'shop'");
+        assertThat(later.identify(clientHeaders("", "shop", 5000, 1)).user()).isEqualTo("shop");
+        assertThat(later.identify(clientHeaders(authorizationHeader("shop", SIGNATURE), "shop", 4000, 1))
                         .user())
                 .isEqualTo("shop");
     }
@@ -194,8 +208,8 @@ class AccessTableTest {
     @Test
     void signatureExpiryIsReportedBeforeItIsEnforced() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
-        ClientHeaders inTime = client(header("shop", SIGNATURE), "", 0, then);
-        ClientHeaders dayLater = client(header("shop", SIGNATURE), "", 0, then + 86_400_000);
+        ClientHeaders inTime = clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then);
+        ClientHeaders dayLater = clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 86_400_000);
         AccessTable ending =
                 AccessTable.of(settings.toBuilder().setSignaturesEnd(true).build(), CLUSTER);
         AccessTable logging = AccessTable.of(
@@ -207,7 +221,7 @@ class AccessTableTest {
         assertThat(table.identify(dayLater).user()).isEqualTo("shop");
         for (AccessTable table : new AccessTable[] {ending, logging}) {
             assertThat(table.identify(dayLater).isAuthenticated()).isFalse();
-            assertThat(table.identify(dayLater).problem()).startsWith("your clock differs by 24 hours");
+            assertThat(table.identify(dayLater).failureReason()).startsWith("your clock differs by 24 hours");
         }
     }
 
@@ -215,29 +229,32 @@ class AccessTableTest {
     void adminSignatureAlwaysExpires() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
 
-        assertThat(table.identifyOperator(client(header("shop", SIGNATURE), "", 0, then + 60_000))
+        assertThat(table.identifyOperator(clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 60_000))
                         .user())
                 .isEqualTo("shop");
-        assertThat(table.identifyOperator(client(header("shop", SIGNATURE), "", 0, then + 20 * 60_000))
-                        .problem())
+        assertThat(table.identifyOperator(
+                                clientHeaders(authorizationHeader("shop", SIGNATURE), "", 0, then + 20 * 60_000))
+                        .failureReason())
                 .startsWith("your clock differs by 20 minutes");
     }
 
     /** Java puts a question mark for each digit that is none of ASCII, and signs the digits. */
     @Test
     void nonAsciiDigitsInTheDateAreReported() {
-        assertThat(table.identify(header("shop", "0000"), "????????T??????Z").problem())
+        assertThat(table.identify(authorizationHeader("shop", "0000"), "????????T??????Z")
+                        .failureReason())
                 .contains("-Duser.language=en");
     }
 
     @Test
     void unknownAccessKeysAreDistinguishedAndTruncated() {
-        AuthenticationResult madeUp = table.identify(header("x".repeat(6000), "00"), SIGNED_DATE);
+        AuthenticationResult madeUp = table.identify(authorizationHeader("x".repeat(6000), "00"), SIGNED_DATE);
 
         assertThat(madeUp.isUnknownKey()).isTrue();
-        assertThat(madeUp.problem()).hasSizeLessThan(200);
+        assertThat(madeUp.failureReason()).hasSizeLessThan(200);
         assertThat(AuthenticationResult.NONE.isUnknownKey()).isFalse();
-        assertThat(table.identify(header("gone", SIGNATURE), SIGNED_DATE).isUnknownKey())
+        assertThat(table.identify(authorizationHeader("gone", SIGNATURE), SIGNED_DATE)
+                        .isUnknownKey())
                 .isFalse();
     }
 
@@ -306,7 +323,8 @@ class AccessTableTest {
         AccessTable closed = AccessTable.of(settings, NEXT_SECRET);
 
         assertThat(closed.canVerifySignatures()).isFalse();
-        assertThat(closed.identify(header("shop", SIGNATURE), SIGNED_DATE).problem())
+        assertThat(closed.identify(authorizationHeader("shop", SIGNATURE), SIGNED_DATE)
+                        .failureReason())
                 .contains("argosy cluster rekey");
         List<ByteString> second = cipher.wrapKey(NEXT_SECRET, RANDOM);
         assertThat(AccessTable.of(settings.toBuilder().addAllLockedKeys(second).build(), NEXT_SECRET)
@@ -330,11 +348,11 @@ class AccessTableTest {
 
     @Test
     void accessControlNeedsASuperuser() {
-        assertThat(ClusterSettingsValidator.problem(settings)).isEmpty();
-        assertThat(ClusterSettingsValidator.problem(
+        assertThat(ClusterSettingsValidator.validationError(settings)).isEmpty();
+        assertThat(ClusterSettingsValidator.validationError(
                         settings.toBuilder().removeUsers(2).build()))
                 .hasValueSatisfying(problem -> assertThat(problem).contains("superuser"));
-        assertThat(ClusterSettingsValidator.problem(
+        assertThat(ClusterSettingsValidator.validationError(
                         settings.toBuilder().addUsers(settings.getUsers(0)).build()))
                 .contains("there are two users 'shop'");
         for (String ofRocketMq : List.of("_svc", "team:app", "9f2c", "a.b@c")) {

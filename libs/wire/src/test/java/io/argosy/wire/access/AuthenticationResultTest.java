@@ -8,17 +8,20 @@ class AuthenticationResultTest {
 
     @Test
     void remoteClientDenialExplainsHowToCreateAUser() {
-        assertThat(AuthenticationResult.NONE.denyRemote().problem()).contains("argosy user create");
-        assertThat(AuthenticationResult.unknownKey("app").denyRemote().problem())
+        assertThat(AuthenticationResult.NONE.withRemoteAccessDenied().failureReason())
+                .contains("argosy user create");
+        assertThat(AuthenticationResult.unknownKey("app")
+                        .withRemoteAccessDenied()
+                        .failureReason())
                 .contains("argosy user create");
     }
 
     @Test
     void remoteClientDenialOmitsTheCreateUserHintIfTheUserExists() {
         AuthenticationResult denied =
-                AuthenticationResult.invalid("user 'app' is disabled").denyRemote();
+                AuthenticationResult.invalid("user 'app' is disabled").withRemoteAccessDenied();
 
-        assertThat(denied.isRemoteDenied()).isTrue();
-        assertThat(denied.problem()).endsWith("user 'app' is disabled");
+        assertThat(denied.isRemoteAccessDenied()).isTrue();
+        assertThat(denied.failureReason()).endsWith("user 'app' is disabled");
     }
 }

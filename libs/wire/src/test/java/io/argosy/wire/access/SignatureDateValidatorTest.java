@@ -23,7 +23,7 @@ class SignatureDateValidatorTest {
                 "2026-01-31T11:46:00Z"
             })
     void currentDatesOfAllRocketMqClientsAreAccepted(String signed) {
-        assertThat(SignatureDateValidator.problem(signed, NOW, false)).isEmpty();
+        assertThat(SignatureDateValidator.validationError(signed, NOW, false)).isEmpty();
     }
 
     @ParameterizedTest
@@ -36,28 +36,28 @@ class SignatureDateValidatorTest {
                 "2026-01-31T12:16:00Z"
             })
     void datesOutsideTheToleranceAreRejected(String signed) {
-        assertThat(SignatureDateValidator.problem(signed, NOW, false))
+        assertThat(SignatureDateValidator.validationError(signed, NOW, false))
                 .hasValueSatisfying(problem -> assertThat(problem).startsWith("your clock differs by "));
     }
 
     @Test
     void utcDatesHaveAFifteenMinuteTolerance() {
-        assertThat(SignatureDateValidator.problem("20260131T121500Z", NOW, true))
+        assertThat(SignatureDateValidator.validationError("20260131T121500Z", NOW, true))
                 .isEmpty();
-        assertThat(SignatureDateValidator.problem("20260131T114500Z", NOW, true))
+        assertThat(SignatureDateValidator.validationError("20260131T114500Z", NOW, true))
                 .isEmpty();
-        assertThat(SignatureDateValidator.problem("20260131T121600Z", NOW, true))
+        assertThat(SignatureDateValidator.validationError("20260131T121600Z", NOW, true))
                 .hasValueSatisfying(problem -> assertThat(problem).contains("by 16 minutes"));
-        assertThat(SignatureDateValidator.problem("20260131T200000Z", NOW, true))
+        assertThat(SignatureDateValidator.validationError("20260131T200000Z", NOW, true))
                 .hasValueSatisfying(problem -> assertThat(problem).contains("by 8 hours"));
     }
 
     @Test
-    void otherCalendarsAreDistinguishedFromInvalidDates() {
-        assertThat(SignatureDateValidator.problem("14041111T120000Z", NOW, false))
+    void nonGregorianDatesAreDistinguishedFromInvalidDates() {
+        assertThat(SignatureDateValidator.validationError("14041111T120000Z", NOW, false))
                 .hasValueSatisfying(problem -> assertThat(problem).contains("621 years", "-Duser.language=en"));
         for (String no : new String[] {"", "1", "20261331T120000Z", "2026013xT120000Z", "x".repeat(10_000)}) {
-            assertThat(SignatureDateValidator.problem(no, NOW, false))
+            assertThat(SignatureDateValidator.validationError(no, NOW, false))
                     .hasValueSatisfying(problem ->
                             assertThat(problem).contains("which is not a date").hasSizeLessThan(100));
         }

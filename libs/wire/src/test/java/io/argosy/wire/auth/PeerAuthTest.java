@@ -62,9 +62,9 @@ class PeerAuthTest {
 
     private static Server start(ClusterSecret secret) {
         NettyServerBuilder builder =
-                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+                PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secureListener(builder);
-        builder.addService(MarshallerOverrides.aliasing(new Echo().bindService()));
+        builder.addService(MarshallerOverrides.withAliasingMarshaller(new Echo().bindService()));
         try {
             return builder.build().start();
         } catch (IOException e) {
@@ -160,7 +160,7 @@ class PeerAuthTest {
         AtomicInteger handshakes = new AtomicInteger();
         // Skipping the first handshake has the same effect as a reconnect right after it.
         try (PeerChannels channels = new PeerChannels(
-                peer -> prover.builder(peer, 1 << 20),
+                peer -> prover.channelBuilder(peer, 1 << 20),
                 opened -> handshakes.incrementAndGet() == 1
                         ? CompletableFuture.completedFuture(null)
                         : prover.authenticate(opened))) {
@@ -228,22 +228,22 @@ class PeerAuthTest {
                     response.onNext(request.isEmpty() ? stored.toByteString() : request);
                     response.onCompleted();
                 })));
-        Server raw = PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
+        Server raw = PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20)
                 .addService(service)
                 .build()
                 .start();
-        ManagedChannel toRaw = PeerEndpoints.channel(
+        ManagedChannel toRaw = PeerEndpoints.channelBuilder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), raw.getPort()), 1 << 20)
                 .build();
         try {
             DescribeStoreResponse parsed = ClientCalls.blockingUnaryCall(
                     toRaw,
-                    MarshallerOverrides.aliasing(RaftPeerGrpc.getDescribeStoreMethod()),
+                    MarshallerOverrides.withAliasingMarshaller(RaftPeerGrpc.getDescribeStoreMethod()),
                     io.grpc.CallOptions.DEFAULT,
                     DescribeStoreRequest.getDefaultInstance());
             ByteString bytes = ClientCalls.blockingUnaryCall(
                     toRaw,
-                    MarshallerOverrides.raw(RaftPeerGrpc.getDescribeStoreMethod()),
+                    MarshallerOverrides.withRawBytesMarshaller(RaftPeerGrpc.getDescribeStoreMethod()),
                     io.grpc.CallOptions.DEFAULT,
                     ByteString.EMPTY);
 

@@ -62,7 +62,7 @@ class PeerCertificateAuthorityTest {
     private static final Context.Key<SSLSession> SESSION = Context.key("session");
 
     /** Who signed the certificates that a server and its caller showed each other. */
-    private static final String BOTH_CA_ISSUED = "authority authority";
+    private static final String EXPECTED_CA_ISSUER_NAMES = "authority authority";
 
     @TempDir
     private Path directory;
@@ -71,7 +71,7 @@ class PeerCertificateAuthorityTest {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private Path caFile;
     private CertificateAuthority authority;
-    private int files;
+    private int nextFileNumber;
 
     @BeforeEach
     void createCa() throws Exception {
@@ -87,7 +87,7 @@ class PeerCertificateAuthorityTest {
 
     private PeerFiles files(CertificateAuthority.IssuedCertificate issued)
             throws IOException, GeneralSecurityException {
-        int number = files++;
+        int number = nextFileNumber++;
         return new PeerFiles(
                 new PemFiles(
                         Files.writeString(directory.resolve(number + ".pem"), PemCodec.of(issued.certificate())),
@@ -95,8 +95,8 @@ class PeerCertificateAuthorityTest {
                 caFile);
     }
 
-    private PeerFiles server() throws IOException, GeneralSecurityException {
-        return files(authority.forServer("broker-1", Instant.now(), YEAR, RANDOM));
+    private PeerFiles newServerCertificateFiles() throws IOException, GeneralSecurityException {
+        return files(authority.issueForServer("broker-1", Instant.now(), YEAR, RANDOM));
     }
 
     private static PeerCredentials credentials(Optional<PeerFiles> files, TlsUse use) throws Exception {
@@ -105,7 +105,7 @@ class PeerCertificateAuthorityTest {
     }
 
     private PeerCredentials caCredentials(TlsUse use) throws Exception {
-        return credentials(Optional.of(server()), use);
+        return credentials(Optional.of(newServerCertificateFiles()), use);
     }
 
     private static PeerCredentials secretBoundCredentials() throws Exception {
@@ -147,8 +147,8 @@ class PeerCertificateAuthorityTest {
         }
     }
 
-    private int listen(PeerCredentials credentials, String address) throws IOException {
-        NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress(address, 0), 1 << 20);
+    private int startServer(PeerCredentials credentials, String address) throws IOException {
+        NettyServerBuilder builder = PeerEndpoints.serverBuilder(new InetSocketAddress(address, 0), 1 << 20);
         new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secureListener(builder);
         Server server = builder.addService(new EchoIssuerService())
                 .intercept(new Sessions())
@@ -158,11 +158,11 @@ class PeerCertificateAuthorityTest {
         return server.getPort();
     }
 
-    private String call(PeerCredentials caller, PeerCredentials server) throws IOException {
-        return call(caller, "127.0.0.1", listen(server, "127.0.0.1"));
+    private String callAndGetIssuers(PeerCredentials caller, PeerCredentials server) throws IOException {
+        return callAndGetIssuers(caller, "127.0.0.1", startServer(server, "127.0.0.1"));
     }
 
-    private String call(PeerCredentials caller, String address, int port) {
+    private String callAndGetIssuers(PeerCredentials caller, String address, int port) {
         PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(new InetSocketAddress(address, port), 1 << 20);
         channels.add(channel);
@@ -174,22 +174,22 @@ class PeerCertificateAuthorityTest {
 
     @Test
     void serversPresentTheirCaCertificates() throws Exception {
-        assertThat(call(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.REQUIRED)))
-                .isEqualTo(BOTH_CA_ISSUED);
-        assertThat(call(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.PREFERRED)))
-                .isEqualTo(BOTH_CA_ISSUED);
-        assertThat(call(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.REQUIRED)))
-                .isEqualTo(BOTH_CA_ISSUED);
-        assertThat(call(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.PREFERRED)))
-                .isEqualTo(BOTH_CA_ISSUED);
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.REQUIRED)))
+                .isEqualTo(EXPECTED_CA_ISSUER_NAMES);
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.PREFERRED)))
+                .isEqualTo(EXPECTED_CA_ISSUER_NAMES);
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.REQUIRED)))
+                .isEqualTo(EXPECTED_CA_ISSUER_NAMES);
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.PREFERRED)))
+                .isEqualTo(EXPECTED_CA_ISSUER_NAMES);
     }
 
     /** In a rolling restart some have them already. */
     @Test
     void serversWithoutCaCertificatesAreAcceptedWhileOptional() throws Exception {
-        assertThat(call(secretBoundCredentials(), caCredentials(TlsUse.PREFERRED)))
+        assertThat(callAndGetIssuers(secretBoundCredentials(), caCredentials(TlsUse.PREFERRED)))
                 .isEqualTo("argosy argosy");
-        assertThat(call(caCredentials(TlsUse.PREFERRED), secretBoundCredentials()))
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.PREFERRED), secretBoundCredentials()))
                 .isEqualTo("argosy argosy");
     }
 
@@ -198,17 +198,18 @@ class PeerCertificateAuthorityTest {
         PeerCredentials own = secretBoundCredentials();
         PeerCredentials strict = caCredentials(TlsUse.REQUIRED);
 
-        assertThatThrownBy(() -> call(strict, own)).hasStackTraceContaining("peer.tlsCa");
-        assertThatThrownBy(() -> call(own, strict)).hasStackTraceContaining("no certificate of this cluster");
+        assertThatThrownBy(() -> callAndGetIssuers(strict, own)).hasStackTraceContaining("peer.tlsCa");
+        assertThatThrownBy(() -> callAndGetIssuers(own, strict))
+                .hasStackTraceContaining("no certificate of this cluster");
     }
 
     @Test
     void certificateMustMatchTheTargetHostName() throws Exception {
         Host.assumeLinux("the loopback address 127.0.0.2");
         PeerCredentials strict = caCredentials(TlsUse.REQUIRED);
-        int port = listen(strict, "127.0.0.2");
+        int port = startServer(strict, "127.0.0.2");
 
-        assertThatThrownBy(() -> call(strict, "127.0.0.2", port)).hasStackTraceContaining("127.0.0.2");
+        assertThatThrownBy(() -> callAndGetIssuers(strict, "127.0.0.2", port)).hasStackTraceContaining("127.0.0.2");
     }
 
     /** The authority may sign for users as well. */
@@ -216,14 +217,14 @@ class PeerCertificateAuthorityTest {
     void certificateWithoutTheSecretGrantsNoAccess() throws Exception {
         PeerCredentials user = PeerCredentials.of(
                 ClusterSecret.of("a wrong secret, long enough".getBytes(StandardCharsets.UTF_8)),
-                Optional.of(files(authority.forUser("shop", Instant.now(), YEAR, RANDOM))),
+                Optional.of(files(authority.issueForUser("shop", Instant.now(), YEAR, RANDOM))),
                 TlsUse.REQUIRED,
                 RANDOM);
         PeerCredentials server = caCredentials(TlsUse.REQUIRED);
         List<String> rejected = new CopyOnWriteArrayList<>();
         server.onRejection((address, reason) -> rejected.add(reason));
 
-        assertThatThrownBy(() -> call(user, server))
+        assertThatThrownBy(() -> callAndGetIssuers(user, server))
                 .hasMessageContaining("the cluster secrets of the two sides differ");
 
         channels.forEach(ManagedChannel::shutdownNow);
@@ -236,7 +237,7 @@ class PeerCertificateAuthorityTest {
     void callerWithOnlyACertificateIsLimitedToSmallRequests() throws Exception {
         PeerCredentials caller = caCredentials(TlsUse.REQUIRED);
         InetSocketAddress server = new InetSocketAddress(
-                InetAddress.getLoopbackAddress(), listen(caCredentials(TlsUse.REQUIRED), "127.0.0.1"));
+                InetAddress.getLoopbackAddress(), startServer(caCredentials(TlsUse.REQUIRED), "127.0.0.1"));
         PeerProver prover = new PeerProver(caller, "g1/2", RANDOM, Duration.ofSeconds(60));
 
         ManagedChannel unproven = prover.connect(server, 1 << 20);
@@ -263,19 +264,22 @@ class PeerCertificateAuthorityTest {
 
     @Test
     void changedFilesAreReloadedUnlessCorrupt() throws Exception {
-        PeerFiles own = server();
+        PeerFiles own = newServerCertificateFiles();
         PeerCredentials changing = credentials(Optional.of(own), TlsUse.REQUIRED);
-        int port = listen(changing, "127.0.0.1");
+        int port = startServer(changing, "127.0.0.1");
         CertificateAuthority next = CertificateAuthority.create("next", Instant.now(), YEAR, RANDOM);
-        CertificateAuthority.IssuedCertificate certificate = next.forServer("broker-1", Instant.now(), YEAR, RANDOM);
+        CertificateAuthority.IssuedCertificate certificate =
+                next.issueForServer("broker-1", Instant.now(), YEAR, RANDOM);
 
         Files.writeString(own.certificate().certificateChain(), PemCodec.of(certificate.certificate()));
         changing.reload(); // Its key is not there yet.
-        assertThat(call(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_CA_ISSUED);
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port))
+                .isEqualTo(EXPECTED_CA_ISSUER_NAMES);
 
         Files.writeString(own.certificate().key(), PemCodec.of(certificate.key()));
         Files.writeString(caFile, PemCodec.of(authority.certificate()) + PemCodec.of(next.certificate()));
         changing.reload();
-        assertThat(call(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo("next authority");
+        assertThat(callAndGetIssuers(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port))
+                .isEqualTo("next authority");
     }
 }

@@ -19,7 +19,7 @@ final class SecretFingerprintsTest {
     @TempDir
     private Path directory;
 
-    private static List<ByteString> names(PeerCredentials credentials) {
+    private static List<ByteString> fingerprintsOf(PeerCredentials credentials) {
         return credentials.tls().secretFingerprints();
     }
 
@@ -27,19 +27,19 @@ final class SecretFingerprintsTest {
     void serversReportAcceptedSecretsAfterAReload() throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), OLD_SECRET);
         PeerCredentials server = PeerCredentials.of(ClusterSecret.load(file), new SecureRandom());
-        List<ByteString> old = names(server);
+        List<ByteString> old = fingerprintsOf(server);
         assertThat(old).hasSize(1);
 
         Files.writeString(file, OLD_SECRET + "\n---\n" + NEW_SECRET);
         server.reload();
-        List<ByteString> both = names(server);
+        List<ByteString> both = fingerprintsOf(server);
         assertThat(both).hasSize(2).startsWith(old.get(0));
 
         Files.writeString(file, NEW_SECRET);
         server.reload();
-        assertThat(names(server)).containsExactly(both.get(1));
-        assertThat(names(PeerCredentials.of(ClusterSecret.load(file), new SecureRandom())))
+        assertThat(fingerprintsOf(server)).containsExactly(both.get(1));
+        assertThat(fingerprintsOf(PeerCredentials.of(ClusterSecret.load(file), new SecureRandom())))
                 .as("on another server")
-                .isEqualTo(names(server));
+                .isEqualTo(fingerprintsOf(server));
     }
 }

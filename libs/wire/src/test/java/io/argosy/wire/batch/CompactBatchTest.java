@@ -47,7 +47,7 @@ class CompactBatchTest {
         return builder.seal(HEADER).toByteBuffer();
     }
 
-    private static CompactBatchBuilder builderOf(long... times) {
+    private static CompactBatchBuilder builderWithDueTimes(long... times) {
         CompactBatchBuilder builder = builder();
         for (long time : times) {
             builder.add(body("x".repeat(200)), Optional.of("tag"), List.of(), Map.of());
@@ -58,8 +58,8 @@ class CompactBatchTest {
         return builder;
     }
 
-    private static ByteBuffer pendingBatch(long... times) {
-        return builderOf(times).seal(HEADER, BodyCompressionCodec.LZ4).toByteBuffer();
+    private static ByteBuffer batchWithDueTimes(long... times) {
+        return builderWithDueTimes(times).seal(HEADER, BodyCompressionCodec.LZ4).toByteBuffer();
     }
 
     private static byte[] copy(ByteBuffer bytes) {
@@ -91,7 +91,7 @@ class CompactBatchTest {
 
         assertThat(batch.count()).isEqualTo(3);
         assertThat(batch.queueId()).isEqualTo(3);
-        assertThat(batch.producer()).isEqualTo(0x0123456789abcdefL);
+        assertThat(batch.producerId()).isEqualTo(0x0123456789abcdefL);
         assertThat(batch.sequence()).isEqualTo(7);
         assertThat(batch.bornMillis()).isEqualTo(1_700_000_000_123L);
         assertThat(batch.bornHost()).isEqualTo("host");
@@ -104,14 +104,14 @@ class CompactBatchTest {
         long now = 1_700_000_000_000L;
 
         CompactBatch delayed =
-                assertValid(pendingBatch(now, now - 400, now + 599)).batch();
-        CompactBatch halves = assertValid(pendingBatch(0, 0)).batch();
+                assertValid(batchWithDueTimes(now, now - 400, now + 599)).batch();
+        CompactBatch halves = assertValid(batchWithDueTimes(0, 0)).batch();
 
         assertThat(List.of(delayed.dueMillis(0), delayed.dueMillis(1), delayed.dueMillis(2)))
                 .containsExactly(now, now - 400, now + 599);
-        assertThat(halves.dueMillis(1)).isEqualTo(CompactBatch.HALF_MESSAGE);
+        assertThat(halves.dueMillis(1)).isEqualTo(CompactBatch.HALF_MESSAGE_DUE_TIME);
         assertThat(List.of(delayed, halves)).allSatisfy(batch -> {
-            assertThat(batch.isPending()).isTrue();
+            assertThat(batch.hasDelayedOrHalfMessages()).isTrue();
             assertThat(batch.version()).isEqualTo(CompactBatch.VERSION_2);
             assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
         });
@@ -120,27 +120,27 @@ class CompactBatchTest {
 
     @Test
     void removingDueTimesYieldsANormalBatch() {
-        ByteBuffer plain = builderOf(-1, -1).seal(HEADER).toByteBuffer();
+        ByteBuffer plain = builderWithDueTimes(-1, -1).seal(HEADER).toByteBuffer();
 
-        assertThat(CompactBatch.of(pendingBatch(0, 0)).withoutDueTimes()).isEqualTo(plain);
-        assertThat(CompactBatch.of(pendingBatch(500, 7)).withoutDueTimes()).isEqualTo(plain);
+        assertThat(CompactBatch.of(batchWithDueTimes(0, 0)).withoutDueTimes()).isEqualTo(plain);
+        assertThat(CompactBatch.of(batchWithDueTimes(500, 7)).withoutDueTimes()).isEqualTo(plain);
     }
 
     @Test
     void batchHoldsOnlyHalfMessagesOrMessagesDueWithinOneSecond() {
-        assertThat(builderOf(0).acceptsDueTime(0)).isTrue();
-        assertThat(builderOf(0).acceptsDueTime(1)).isFalse();
-        assertThat(builderOf(1).acceptsDueTime(0)).isFalse();
-        assertThat(builderOf(2000, 2500).acceptsDueTime(1501)).isTrue();
-        assertThat(builderOf(2000, 2500).acceptsDueTime(1500)).isFalse();
-        assertThat(builderOf(2000, 2500).acceptsDueTime(3000)).isFalse();
+        assertThat(builderWithDueTimes(0).acceptsDueTime(0)).isTrue();
+        assertThat(builderWithDueTimes(0).acceptsDueTime(1)).isFalse();
+        assertThat(builderWithDueTimes(1).acceptsDueTime(0)).isFalse();
+        assertThat(builderWithDueTimes(2000, 2500).acceptsDueTime(1501)).isTrue();
+        assertThat(builderWithDueTimes(2000, 2500).acceptsDueTime(1500)).isFalse();
+        assertThat(builderWithDueTimes(2000, 2500).acceptsDueTime(3000)).isFalse();
     }
 
     @Test
     void invalidDueTimesAreDetectedDespiteAValidChecksum() {
-        ByteBuffer far = pendingBatch(500, 7);
-        ByteBuffer negative = pendingBatch(500, 7);
-        ByteBuffer noRoom = pendingBatch(0, 0).putInt(CompactBatch.COUNT_POS, 60_000);
+        ByteBuffer far = batchWithDueTimes(500, 7);
+        ByteBuffer negative = batchWithDueTimes(500, 7);
+        ByteBuffer noRoom = batchWithDueTimes(0, 0).putInt(CompactBatch.COUNT_POS, 60_000);
         far.putChar(far.limit() - 400 - 10, (char) 1000);
         negative.putLong(negative.limit() - 400 - 8, -1);
         noRoom.putLong(noRoom.limit() - 400 - 8, 1);
@@ -192,13 +192,13 @@ class CompactBatchTest {
         CompactBatchCursor cursor = batch.cursor();
 
         cursor.moveTo(0);
-        assertThat(cursor.propertiesLength() + cursor.systemLength()).isZero();
+        assertThat(cursor.propertiesLength() + cursor.systemPropertiesLength()).isZero();
         cursor.moveTo(1);
         ByteBuffer bytes = batch.bytes();
         byte[] properties = new byte[cursor.propertiesLength()];
         bytes.get(cursor.propertiesPosition(), properties);
-        byte[] system = new byte[cursor.systemLength()];
-        bytes.get(cursor.systemPosition(), system);
+        byte[] system = new byte[cursor.systemPropertiesLength()];
+        bytes.get(cursor.systemPropertiesPosition(), system);
 
         assertThat(HexFormat.of().formatHex(properties))
                 .isEqualTo("120f" + "0a04" + hex("name") + "1207" + hex("wert ü"));
@@ -235,7 +235,8 @@ class CompactBatchTest {
         assertThat(new String(id, UTF_8)).isEqualTo("010123456789ABCDEF08F0D180FFFFFFFE");
         batch.writeMessageId(3, id, 0);
         assertThat(new String(id, UTF_8)).isEqualTo("010123456789ABCDEF08F0D18000000001");
-        assertThat(MessageIdFormatter.text(batch.producer(), batch.idSeconds(), batch.idCounter() + 3))
+        assertThat(MessageIdFormatter.format(
+                        batch.producerId(), batch.messageIdSeconds(), batch.messageIdCounter() + 3))
                 .isEqualTo(new String(id, UTF_8));
     }
 
@@ -256,7 +257,8 @@ class CompactBatchTest {
 
     @Test
     void everyFlippedByteIsDetectedExceptInLeaderStampedFields() {
-        for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
+        for (ByteBuffer whole :
+                List.of(uniformBatch(), mixedBatch(), batchWithDueTimes(0, 0), batchWithDueTimes(500, 7))) {
             for (int at = 0; at < whole.limit(); at++) {
                 byte[] bytes = copy(whole);
                 bytes[at] ^= 0x55;
@@ -271,7 +273,8 @@ class CompactBatchTest {
 
     @Test
     void truncationAndTrailingBytesAreDetected() {
-        for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
+        for (ByteBuffer whole :
+                List.of(uniformBatch(), mixedBatch(), batchWithDueTimes(0, 0), batchWithDueTimes(500, 7))) {
             for (int length = 0; length < whole.limit(); length++) {
                 assertThat(CompactBatch.check(whole.slice(0, length)))
                         .as("%d bytes", length)
@@ -287,7 +290,8 @@ class CompactBatchTest {
     /** A checksum detects only accidents, so the reader must also tolerate a bad batch with a valid checksum. */
     @Test
     void corruptByteWithAValidChecksumNeverCrashesTheReader() {
-        for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
+        for (ByteBuffer whole :
+                List.of(uniformBatch(), mixedBatch(), batchWithDueTimes(0, 0), batchWithDueTimes(500, 7))) {
             for (int at = CompactBatch.QUEUE_ID_POS; at < whole.limit(); at++) {
                 for (int value : new int[] {0, 1, 0x7f, 0x80, 0xff}) {
                     byte[] bytes = copy(whole);
@@ -408,7 +412,7 @@ class CompactBatchTest {
             assertThat(cursor.bodyPosition() + cursor.bodyLength()).isLessThanOrEqualTo(batch.bodiesBytes());
             opened.ifPresent(bodies -> bodies.slice(cursor.bodyPosition(), cursor.bodyLength()));
             batch.bytes().slice(cursor.propertiesPosition(), cursor.propertiesLength());
-            batch.bytes().slice(cursor.systemPosition(), cursor.systemLength());
+            batch.bytes().slice(cursor.systemPropertiesPosition(), cursor.systemPropertiesLength());
         }
         assertThat(messages).isEqualTo(batch.count());
     }
@@ -416,7 +420,7 @@ class CompactBatchTest {
     @Test
     void builderRejectsInputBeyondTheFormatLimits() {
         CompactBatchBuilder builder = builder();
-        for (int i = 0; i < CompactBatch.COUNT_MAX; i++) {
+        for (int i = 0; i < CompactBatch.MESSAGE_COUNT_MAX; i++) {
             builder.add(body("b"));
         }
 

@@ -13,7 +13,7 @@ final class AliasingMarshallerTest {
 
     /** Knows the array that it was read into. */
     private static final class Received extends ByteArrayInputStream implements KnownLength {
-        private byte[] target = new byte[0];
+        private byte[] receiveBuffer = new byte[0];
 
         Received(Message message) {
             super(message.toByteArray());
@@ -21,7 +21,7 @@ final class AliasingMarshallerTest {
 
         @Override
         public int readNBytes(byte[] into, int from, int length) {
-            target = into;
+            receiveBuffer = into;
             return super.readNBytes(into, from, length);
         }
     }
@@ -35,7 +35,7 @@ final class AliasingMarshallerTest {
         Message parsed = new AliasingMarshaller<>(Message.getDefaultInstance()).parse(stream);
 
         assertThat(parsed).isEqualTo(sent);
-        Arrays.fill(stream.target, (byte) 'x');
+        Arrays.fill(stream.receiveBuffer, (byte) 'x');
         assertThat(parsed.getBody().toStringUtf8()).isEqualTo("xxxx");
     }
 }

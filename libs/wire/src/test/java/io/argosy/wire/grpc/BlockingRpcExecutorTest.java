@@ -40,22 +40,22 @@ class BlockingRpcExecutorTest {
     private static final MethodDescriptor<StringValue, StringValue> HEARTBEAT = method("test.Peers/beat");
     private static final Context.Key<String> CONTEXT_KEY = Context.key("mark");
 
-    private final BlockingRpcExecutor threads = new BlockingRpcExecutor("questions", 2, 1);
+    private final BlockingRpcExecutor blockingExecutor = new BlockingRpcExecutor("questions", 2, 1);
     private final CountDownLatch releaseLatch = new CountDownLatch(1);
-    private final CountDownLatch started = new CountDownLatch(2);
+    private final CountDownLatch startedLatch = new CountDownLatch(2);
     private Server server;
     private ManagedChannel channel;
 
     @BeforeEach
     void start() throws Exception {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        server = PeerEndpoints.listener(anywhere, 1 << 20)
+        server = PeerEndpoints.serverBuilder(anywhere, 1 << 20)
                 .addService(ServerInterceptors.intercept(
-                        service(BLOCKING_METHOD, this::handle), threads, new ContextInterceptor()))
+                        service(BLOCKING_METHOD, this::handle), blockingExecutor, new ContextInterceptor()))
                 .addService(service(HEARTBEAT, (beat, responses) -> respond(responses, "alive")))
                 .build()
                 .start();
-        channel = PeerEndpoints.channel(new InetSocketAddress(anywhere.getAddress(), server.getPort()), 1 << 20)
+        channel = PeerEndpoints.channelBuilder(new InetSocketAddress(anywhere.getAddress(), server.getPort()), 1 << 20)
                 .build();
     }
 
@@ -64,7 +64,7 @@ class BlockingRpcExecutorTest {
         releaseLatch.countDown();
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
         server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
-        threads.close();
+        blockingExecutor.close();
     }
 
     @Test
@@ -83,7 +83,7 @@ class BlockingRpcExecutorTest {
         List<CompletableFuture<StringValue>> taken = new ArrayList<>();
         taken.add(call(BLOCKING_METHOD, "wait"));
         taken.add(call(BLOCKING_METHOD, "wait"));
-        assertThat(started.await(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(startedLatch.await(60, TimeUnit.SECONDS)).isTrue();
         taken.add(call(BLOCKING_METHOD, "wait"));
 
         CompletableFuture<StringValue> tooMuch = call(BLOCKING_METHOD, "wait");
@@ -175,7 +175,7 @@ class BlockingRpcExecutorTest {
         if (question.getValue().equals("fail")) {
             throw new IllegalStateException("as the test wants it");
         }
-        started.countDown();
+        startedLatch.countDown();
         Background.await(releaseLatch);
         respond(responses, Thread.currentThread().getName() + " " + CONTEXT_KEY.get());
     }

@@ -216,7 +216,7 @@ class PeerChannelsTest {
 
     private Server startPeer() throws IOException {
         var response = DescribeStoreResponse.newBuilder().setGroupName(peerIp).build();
-        Server server = PeerEndpoints.listener(new InetSocketAddress(peerIp, port), 1 << 20)
+        Server server = PeerEndpoints.serverBuilder(new InetSocketAddress(peerIp, port), 1 << 20)
                 .addService(new RaftPeerGrpc.RaftPeerImplBase() {
                     @Override
                     public void describeStore(DescribeStoreRequest request, StreamObserver<DescribeStoreResponse> out) {

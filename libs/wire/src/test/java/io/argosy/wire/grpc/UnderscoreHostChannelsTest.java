@@ -82,7 +82,7 @@ final class UnderscoreHostChannelsTest {
 
     @Test
     void peerChannelsAcceptUnderscoreHosts() throws Exception {
-        ManagedChannel channel = PeerEndpoints.channel(
+        ManagedChannel channel = PeerEndpoints.channelBuilder(
                         InetSocketAddress.createUnresolved(CONTAINER_HOST, 10912), 1 << 20)
                 .build();
 

@@ -13,20 +13,20 @@ class HostPortFormatTest {
     @ParameterizedTest
     @ValueSource(strings = {"host-1:8081", "127.0.0.1:1", "[::1]:8081", "[fd00::a:1]:65535"})
     void addressesRoundTrip(String text) {
-        InetSocketAddress address = HostPortFormat.unresolved(text);
+        InetSocketAddress address = HostPortFormat.parseUnresolved(text);
 
         assertThat(address.getHostString()).doesNotContain("[", "]");
-        assertThat(HostPortFormat.text(address)).isEqualTo(text);
+        assertThat(HostPortFormat.format(address)).isEqualTo(text);
     }
 
     @Test
     void ipv6HostIsBracketed() {
-        assertThat(HostPortFormat.text("::1", 8081)).isEqualTo("[::1]:8081");
+        assertThat(HostPortFormat.format("::1", 8081)).isEqualTo("[::1]:8081");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "host", ":8081", "host:", "host:x", "host:70000"})
     void invalidAddressIsRejected(String text) {
-        assertThatThrownBy(() -> HostPortFormat.unresolved(text)).hasMessageContaining("is not host:port");
+        assertThatThrownBy(() -> HostPortFormat.parseUnresolved(text)).hasMessageContaining("is not host:port");
     }
 }

@@ -29,7 +29,7 @@ class NamespacesTest {
     }
 
     @Test
-    void clientsWithoutAnIsolatedNamespaceShareNames() {
+    void namesAreNotPrefixedForClientsWithoutAnIsolatedNamespace() {
         assertThat(namespaces.fullName("", "orders")).isEqualTo("orders");
         assertThat(namespaces.fullName("stock", "orders")).isEqualTo("orders");
         assertThat(namespaces.fullName("stock", "shop%orders")).isEqualTo("shop%orders");
@@ -50,7 +50,7 @@ class NamespacesTest {
         assertThat(Namespaces.nameProblem("MQ_INST-7")).isEmpty();
         assertThat(Namespaces.nameProblem("a%b")).isPresent();
         assertThat(Namespaces.nameProblem("")).isPresent();
-        assertThat(ResourceNames.topicProblem(namespaces.fullName("shop", "t".repeat(123))))
+        assertThat(ResourceNames.topicNameError(namespaces.fullName("shop", "t".repeat(123))))
                 .hasValueSatisfying(
                         problem -> assertThat(problem).contains("128 characters with its namespace", "127"));
     }

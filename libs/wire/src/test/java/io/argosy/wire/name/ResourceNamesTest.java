@@ -12,21 +12,21 @@ final class ResourceNamesTest {
     @ParameterizedTest
     @ValueSource(strings = {"a", "Az09_-%|", "%DLQ%group", "%RETRY%group"})
     void legalNamesPass(String name) {
-        assertThat(ResourceNames.topicProblem(name)).isEmpty();
-        assertThat(ResourceNames.groupProblem(name)).isEmpty();
+        assertThat(ResourceNames.topicNameError(name)).isEmpty();
+        assertThat(ResourceNames.groupNameError(name)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "a b", "a/b", "ä", "a.b", "a\n"})
     void illegalNamesAreRejected(String name) {
-        assertThat(ResourceNames.topicProblem(name)).isPresent();
-        assertThat(ResourceNames.groupProblem(name)).isPresent();
+        assertThat(ResourceNames.topicNameError(name)).isPresent();
+        assertThat(ResourceNames.groupNameError(name)).isPresent();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"TBW102", "SCHEDULE_TOPIC_XXXX", "rmq_sys_x", "RMQ_SYS_TRACE_TOPIC", "BenchmarkTest"})
     void systemTopicsAreReserved(String name) {
-        assertThat(ResourceNames.topicProblem(name)).isPresent();
+        assertThat(ResourceNames.topicNameError(name)).isPresent();
     }
 
     @Test
@@ -39,17 +39,17 @@ final class ResourceNamesTest {
                         "\uFEFForders", "1 is U+FEFF",
                         "a\uD83D\uDE00", "2 is U+1F600")
                 .forEach((name, told) -> {
-                    assertThat(ResourceNames.topicProblem(name).orElseThrow()).endsWith("character " + told);
-                    assertThat(ResourceNames.groupProblem(name).orElseThrow()).endsWith("character " + told);
+                    assertThat(ResourceNames.topicNameError(name).orElseThrow()).endsWith("character " + told);
+                    assertThat(ResourceNames.groupNameError(name).orElseThrow()).endsWith("character " + told);
                 });
     }
 
     @Test
     void lengthsAreBounded() {
-        assertThat(ResourceNames.topicProblem("t".repeat(127))).isEmpty();
-        assertThat(ResourceNames.topicProblem("t".repeat(128))).isPresent();
-        assertThat(ResourceNames.groupProblem("g".repeat(120))).isEmpty();
-        assertThat(ResourceNames.groupProblem("g".repeat(121))).isPresent();
-        assertThat(ResourceNames.groupProblem("CID_RMQ_SYS_x")).isPresent();
+        assertThat(ResourceNames.topicNameError("t".repeat(127))).isEmpty();
+        assertThat(ResourceNames.topicNameError("t".repeat(128))).isPresent();
+        assertThat(ResourceNames.groupNameError("g".repeat(120))).isEmpty();
+        assertThat(ResourceNames.groupNameError("g".repeat(121))).isPresent();
+        assertThat(ResourceNames.groupNameError("CID_RMQ_SYS_x")).isPresent();
     }
 }

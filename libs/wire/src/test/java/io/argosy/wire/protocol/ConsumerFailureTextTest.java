@@ -74,14 +74,14 @@ class ConsumerFailureTextTest {
                 "unknown currency XTS | unknown currency XTS"
             })
     void failureCategoryIgnoresNumbersIdsAndAddresses(String failure, String kind) {
-        assertThat(ConsumerFailureText.kind(failure)).isEqualTo(kind);
+        assertThat(ConsumerFailureText.failureKindOf(failure)).isEqualTo(kind);
     }
 
     @Test
     void differentlyTruncatedTextsShareACategory() throws IOException {
         String rest = " is not known".repeat(100);
 
-        assertThat(ConsumerFailureText.kind(roundTrip("order 7" + rest)))
-                .isEqualTo(ConsumerFailureText.kind(roundTrip("order 4711471147114711" + rest)));
+        assertThat(ConsumerFailureText.failureKindOf(roundTrip("order 7" + rest)))
+                .isEqualTo(ConsumerFailureText.failureKindOf(roundTrip("order 4711471147114711" + rest)));
     }
 }

@@ -52,13 +52,13 @@ class RequestNamespaceResolverTest {
     }
 
     /** Of all but messages. */
-    private static void names(Message request, List<String> found) {
+    private static void collectResourceNames(Message request, List<String> found) {
         request.getAllFields().forEach((field, value) -> {
             for (Object each : value instanceof List<?> list ? list : List.of(value)) {
                 if (each instanceof String name && !field.getName().equals("resource_namespace")) {
                     found.add(name);
                 } else if (each instanceof Message inner && !(each instanceof io.argosy.proto.v2.Message)) {
-                    names(inner, found);
+                    collectResourceNames(inner, found);
                 }
             }
         });
@@ -66,7 +66,7 @@ class RequestNamespaceResolverTest {
 
     @ParameterizedTest
     @MethodSource("io.argosy.wire.protocol.ClientRpcMethod#all")
-    void eachNameInEachRequestGetsItsNamespace(ClientRpcMethod method) throws Exception {
+    void everyResourceNameInEveryRequestTypeIsPrefixedWithItsNamespace(ClientRpcMethod method) throws Exception {
         for (boolean inHeader : List.of(true, false)) {
             Message.Builder request = prototype(method).newBuilderForType();
             fillNameFields(request, inHeader ? "" : "shop");
@@ -77,7 +77,7 @@ class RequestNamespaceResolverTest {
 
             assertThat(named.isolatedNamespace()).isEqualTo(told ? "shop" : "");
             List<String> names = new ArrayList<>();
-            names(prototype(method).getParserForType().parseFrom(named.request()), names);
+            collectResourceNames(prototype(method).getParserForType().parseFrom(named.request()), names);
             if (method != ClientRpcMethod.SEND_MESSAGE) { // It has nothing but messages.
                 assertThat(names).containsOnly(told ? "shop%t" : "t");
             }

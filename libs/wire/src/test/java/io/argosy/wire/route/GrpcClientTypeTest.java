@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The targets that each RocketMQ gRPC client derives from a route, according to its source code. */
 final class GrpcClientTypeTest {
 
-    private static final List<String> IPV4 = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
-    private static final List<String> IPV6 = List.of("fd00::1", "fd00::2", "fd00::3");
+    private static final List<String> IPV4_ADDRESSES = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+    private static final List<String> IPV6_ADDRESSES = List.of("fd00::1", "fd00::2", "fd00::3");
     private static final List<String> HOST_NAMES = List.of("a.test", "b.test", "c.test");
 
     /** Replica 2 leads; those with the numbers are dead. */
@@ -30,12 +30,12 @@ final class GrpcClientTypeTest {
                 .mapToObj(i -> new Replica(
                         i + 1, hosts.get(i), 80, "admin", !List.of(dead).contains(i + 1)))
                 .toList();
-        return RouteEncoder.brokers(
+        return RouteEncoder.encodeBrokers(
                 new BrokerGroup("g1", Optional.empty(), 7, Optional.of(2), replicas, Optional.empty()), caller);
     }
 
     /** One target a broker, as a client makes it by writing scheme, hosts and ports one after the other. */
-    private static List<String> targets(List<Broker> brokers) {
+    private static List<String> grpcTargets(List<Broker> brokers) {
         return brokers.stream()
                 .map(Broker::getEndpoints)
                 .map(endpoints -> prefix(endpoints.getScheme()) + formatAddresses(endpoints))
@@ -69,8 +69,8 @@ final class GrpcClientTypeTest {
                     new Replica(1, "a.test", 80, "admin", true, 0x5555444433332221L),
                     new Replica(2, "b.test", 80, "admin", true, process));
             BrokerGroup group = new BrokerGroup("g1", Optional.empty(), 7, Optional.of(2), replicas, Optional.empty());
-            lists.addAll(hosts(RouteEncoder.brokers(group, GrpcClientType.JAVA)));
-            assertThat(hosts(RouteEncoder.brokers(group, GrpcClientType.GO)))
+            lists.addAll(hosts(RouteEncoder.encodeBrokers(group, GrpcClientType.JAVA)));
+            assertThat(hosts(RouteEncoder.encodeBrokers(group, GrpcClientType.GO)))
                     .containsExactly(List.of("a.test", "b.test"));
         }
         assertThat(lists)
@@ -101,9 +101,11 @@ final class GrpcClientTypeTest {
     void pythonAndNodeGetABrokerForEachReplicaOverTls() {
         for (GrpcClientType caller :
                 List.of(GrpcClientType.of("PYTHON", false, true), GrpcClientType.of("HTTP", true, true))) {
-            assertThat(targets(brokers(IPV4, caller, 1))).containsExactly("ipv4:10.0.0.2:80", "ipv4:10.0.0.3:80");
-            assertThat(targets(brokers(IPV6, caller, 3))).containsExactly("ipv6:[fd00::2]:80", "ipv6:[fd00::1]:80");
-            assertThat(targets(brokers(HOST_NAMES, caller)))
+            assertThat(grpcTargets(brokers(IPV4_ADDRESSES, caller, 1)))
+                    .containsExactly("ipv4:10.0.0.2:80", "ipv4:10.0.0.3:80");
+            assertThat(grpcTargets(brokers(IPV6_ADDRESSES, caller, 3)))
+                    .containsExactly("ipv6:[fd00::2]:80", "ipv6:[fd00::1]:80");
+            assertThat(grpcTargets(brokers(HOST_NAMES, caller)))
                     .containsExactly("dns:b.test:80", "dns:a.test:80", "dns:c.test:80");
         }
     }
@@ -111,15 +113,15 @@ final class GrpcClientTypeTest {
     @Test
     void pythonAndCppGetAllIpAddressesButOnlyOneHostName() {
         for (GrpcClientType caller : List.of(GrpcClientType.PYTHON, GrpcClientType.CPP)) {
-            assertThat(targets(brokers(IPV6, caller)).get(0))
+            assertThat(grpcTargets(brokers(IPV6_ADDRESSES, caller)).get(0))
                     .startsWith("ipv6:[fd00::")
                     .endsWith("]:80");
-            assertThat(targets(brokers(HOST_NAMES, caller)))
+            assertThat(grpcTargets(brokers(HOST_NAMES, caller)))
                     .containsExactly("dns:b.test:80", "dns:a.test:80", "dns:c.test:80");
         }
-        assertThat(targets(brokers(IPV4, GrpcClientType.PYTHON)))
+        assertThat(grpcTargets(brokers(IPV4_ADDRESSES, GrpcClientType.PYTHON)))
                 .containsExactly("ipv4:10.0.0.1:80,10.0.0.2:80,10.0.0.3:80");
-        assertThat(targets(brokers(IPV4, GrpcClientType.CPP)))
+        assertThat(grpcTargets(brokers(IPV4_ADDRESSES, GrpcClientType.CPP)))
                 .as("tries the first address first")
                 .containsExactly("ipv4:10.0.0.2:80,10.0.0.1:80,10.0.0.3:80");
     }
@@ -127,9 +129,11 @@ final class GrpcClientTypeTest {
     /** The client ignores the scheme field of a route. */
     @Test
     void nodeJsClientGetsTheSchemeEmbeddedInItsHostList() {
-        assertThat(formatAddresses(brokers(IPV4, GrpcClientType.NODE).get(0).getEndpoints()))
+        assertThat(formatAddresses(
+                        brokers(IPV4_ADDRESSES, GrpcClientType.NODE).get(0).getEndpoints()))
                 .isEqualTo("ipv4:10.0.0.1:80,10.0.0.2:80,10.0.0.3:80");
-        assertThat(formatAddresses(brokers(IPV6, GrpcClientType.NODE).get(0).getEndpoints()))
+        assertThat(formatAddresses(
+                        brokers(IPV6_ADDRESSES, GrpcClientType.NODE).get(0).getEndpoints()))
                 .isEqualTo("ipv6:[fd00::1]:80,[fd00::2]:80,[fd00::3]:80");
         assertThat(hosts(brokers(HOST_NAMES, GrpcClientType.NODE)))
                 .containsExactly(List.of("b.test"), List.of("a.test"), List.of("c.test"));
@@ -137,7 +141,7 @@ final class GrpcClientTypeTest {
 
     @Test
     void rustClientGetsAddressesThatFormValidUrls() {
-        assertThat(hosts(brokers(IPV6, GrpcClientType.RUST)))
+        assertThat(hosts(brokers(IPV6_ADDRESSES, GrpcClientType.RUST)))
                 .containsExactly(List.of("[fd00::1]", "[fd00::2]", "[fd00::3]"));
         assertThat(hosts(brokers(HOST_NAMES, GrpcClientType.RUST))).containsExactly(HOST_NAMES);
     }
@@ -146,7 +150,7 @@ final class GrpcClientTypeTest {
     @Test
     void javaAndGoClientsGetAllAddressesUnchanged() {
         for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.GO)) {
-            for (List<String> hosts : List.of(IPV4, IPV6, HOST_NAMES)) {
+            for (List<String> hosts : List.of(IPV4_ADDRESSES, IPV6_ADDRESSES, HOST_NAMES)) {
                 List<Broker> brokers = brokers(hosts, caller);
                 assertThat(hosts(brokers)).containsExactly(hosts);
                 assertThat(brokers.get(0).getEndpoints().getScheme())
@@ -159,7 +163,7 @@ final class GrpcClientTypeTest {
     /** The client uses only the first address, and retries on a broker with another name. */
     @Test
     void dotnetClientGetsOneBrokerPerLiveReplica() {
-        List<Broker> brokers = brokers(IPV4, GrpcClientType.DOTNET, 1);
+        List<Broker> brokers = brokers(IPV4_ADDRESSES, GrpcClientType.DOTNET, 1);
 
         assertThat(hosts(brokers)).containsExactly(List.of("10.0.0.2"), List.of("10.0.0.3"));
         assertThat(brokers).extracting(Broker::getName).doesNotHaveDuplicates();
@@ -169,10 +173,12 @@ final class GrpcClientTypeTest {
     @Test
     void deadReplicaIsOmittedForClientsThatWouldCallIt() {
         for (GrpcClientType caller : List.of(GrpcClientType.GO, GrpcClientType.RUST)) {
-            assertThat(hosts(brokers(IPV4, caller, 3))).containsExactly(List.of("10.0.0.1", "10.0.0.2"));
+            assertThat(hosts(brokers(IPV4_ADDRESSES, caller, 3))).containsExactly(List.of("10.0.0.1", "10.0.0.2"));
         }
         for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.NODE, GrpcClientType.PYTHON)) {
-            assertThat(brokers(IPV4, caller, 3)).as("the same as before").isEqualTo(brokers(IPV4, caller));
+            assertThat(brokers(IPV4_ADDRESSES, caller, 3))
+                    .as("the same as before")
+                    .isEqualTo(brokers(IPV4_ADDRESSES, caller));
         }
     }
 
@@ -180,14 +186,14 @@ final class GrpcClientTypeTest {
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
     void addressesAreReturnedEvenIfAllReplicasSeemDead(GrpcClientType caller) {
-        assertThat(hosts(brokers(IPV4, caller, 1, 2, 3)).stream().flatMap(List::stream))
+        assertThat(hosts(brokers(IPV4_ADDRESSES, caller, 1, 2, 3)).stream().flatMap(List::stream))
                 .hasSize(3);
     }
 
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
     void singleReplicaIsOneBrokerWithItsAddress(GrpcClientType caller) {
-        assertThat(targets(brokers(List.of("a.test"), caller))).containsExactly("dns:a.test:80");
+        assertThat(grpcTargets(brokers(List.of("a.test"), caller))).containsExactly("dns:a.test:80");
         assertThat(brokers(List.of("localhost"), caller).get(0).getEndpoints().getScheme())
                 .isEqualTo(AddressScheme.IPv4);
     }

@@ -39,7 +39,7 @@ final class RouteEncoderTest {
         BrokerGroup group = group(leader, autoCreateQueues);
         return new RouteEncoder(new RouteSource() {
             @Override
-            public List<BrokerGroup> groups() {
+            public List<BrokerGroup> routedGroupNames() {
                 return List.of(group);
             }
 
@@ -214,7 +214,7 @@ final class RouteEncoderTest {
     private static RouteEncoder encoder(List<BrokerGroup> groups) {
         return new RouteEncoder(new RouteSource() {
             @Override
-            public List<BrokerGroup> groups() {
+            public List<BrokerGroup> routedGroupNames() {
                 return groups;
             }
 
@@ -237,20 +237,24 @@ final class RouteEncoderTest {
                 List.of(new Replica(1, "10.0.1.1", 10911, "10.0.1.1:10913", false)),
                 Optional.empty());
 
-        assertThat(groups(up, down, MessageType.NORMAL, GrpcClientType.JAVA)).containsExactly("g1");
-        assertThat(groups(down, down, MessageType.NORMAL, GrpcClientType.JAVA)).containsExactly("g2", "g2");
-        assertThat(groups(up, down, MessageType.NORMAL, GrpcClientType.ARGOSY)).containsExactly("g1", "g2");
+        assertThat(routedGroupNames(up, down, MessageType.NORMAL, GrpcClientType.JAVA))
+                .containsExactly("g1");
+        assertThat(routedGroupNames(down, down, MessageType.NORMAL, GrpcClientType.JAVA))
+                .containsExactly("g2", "g2");
+        assertThat(routedGroupNames(up, down, MessageType.NORMAL, GrpcClientType.ARGOSY))
+                .containsExactly("g1", "g2");
         // Another number of queues would send a message group elsewhere, ahead of what waits in the group that is down.
-        assertThat(groups(up, down, MessageType.FIFO, GrpcClientType.JAVA)).containsExactly("g1", "g2");
+        assertThat(routedGroupNames(up, down, MessageType.FIFO, GrpcClientType.JAVA))
+                .containsExactly("g1", "g2");
     }
 
     @Test
     void groupWithoutMajorityIsOmittedButAnElectingGroupIsListed() {
         BrokerGroup up = singleReplicaGroup("g1", true, false);
 
-        assertThat(groups(up, leaderlessGroup(1), MessageType.NORMAL, GrpcClientType.JAVA))
+        assertThat(routedGroupNames(up, leaderlessGroup(1), MessageType.NORMAL, GrpcClientType.JAVA))
                 .containsExactly("g1");
-        assertThat(groups(up, leaderlessGroup(2), MessageType.NORMAL, GrpcClientType.JAVA))
+        assertThat(routedGroupNames(up, leaderlessGroup(2), MessageType.NORMAL, GrpcClientType.JAVA))
                 .containsExactly("g1", "g2");
     }
 
@@ -266,13 +270,13 @@ final class RouteEncoderTest {
         BrokerGroup one = singleReplicaGroup("g1", true, false);
         BrokerGroup other = singleReplicaGroup("g2", true, false);
 
-        assertThat(queues(one, other, MessageType.NORMAL, GrpcClientType.DOTNET))
+        assertThat(routedQueues(one, other, MessageType.NORMAL, GrpcClientType.DOTNET))
                 .extracting(queue -> queue.getBroker().getName() + " " + queue.getId())
                 .containsExactly("g1 0", "g2 0", "g1 1", "g2 1");
-        assertThat(queues(one, other, MessageType.NORMAL, GrpcClientType.ARGOSY))
+        assertThat(routedQueues(one, other, MessageType.NORMAL, GrpcClientType.ARGOSY))
                 .extracting(MessageQueue::getId)
                 .containsExactly(0, 1, 0, 1);
-        assertThat(queues(one, other, MessageType.FIFO, GrpcClientType.JAVA))
+        assertThat(routedQueues(one, other, MessageType.FIFO, GrpcClientType.JAVA))
                 .extracting(MessageQueue::getId)
                 .containsExactly(0, 1, 0, 1);
     }
@@ -281,17 +285,20 @@ final class RouteEncoderTest {
     void drainingGroupIsReadOnlyWhileAnotherGroupAcceptsSends() {
         BrokerGroup leaving = singleReplicaGroup("g1", true, true);
 
-        assertThat(queues(leaving, singleReplicaGroup("g2", true, false), MessageType.NORMAL, GrpcClientType.ARGOSY))
+        assertThat(routedQueues(
+                        leaving, singleReplicaGroup("g2", true, false), MessageType.NORMAL, GrpcClientType.ARGOSY))
                 .extracting(MessageQueue::getPermission)
                 .containsExactly(Permission.READ, Permission.READ, Permission.READ_WRITE, Permission.READ_WRITE);
         assertThat(List.of(
-                        queues(
+                        routedQueues(
                                 leaving,
                                 singleReplicaGroup("g2", false, false),
                                 MessageType.NORMAL,
                                 GrpcClientType.JAVA),
-                        queues(leaving, singleReplicaGroup("g2", true, true), MessageType.NORMAL, GrpcClientType.JAVA),
-                        queues(leaving, singleReplicaGroup("g2", true, false), MessageType.FIFO, GrpcClientType.JAVA)))
+                        routedQueues(
+                                leaving, singleReplicaGroup("g2", true, true), MessageType.NORMAL, GrpcClientType.JAVA),
+                        routedQueues(
+                                leaving, singleReplicaGroup("g2", true, false), MessageType.FIFO, GrpcClientType.JAVA)))
                 .allSatisfy(queues -> assertThat(queues)
                         .extracting(MessageQueue::getPermission)
                         .containsOnly(Permission.READ_WRITE));
@@ -317,12 +324,13 @@ final class RouteEncoderTest {
         return new BrokerGroup(name, Optional.empty(), 7, Optional.of(1), List.of(replica), Optional.of(8), leaving);
     }
 
-    private static List<MessageQueue> queues(
+    private static List<MessageQueue> routedQueues(
             BrokerGroup first, BrokerGroup second, MessageType type, GrpcClientType caller) {
         return route(first, second, 2, type, caller);
     }
 
-    private static List<String> groups(BrokerGroup first, BrokerGroup second, MessageType type, GrpcClientType caller) {
+    private static List<String> routedGroupNames(
+            BrokerGroup first, BrokerGroup second, MessageType type, GrpcClientType caller) {
         return route(first, second, 1, type, caller).stream()
                 .map(queue -> queue.getBroker().getName())
                 .toList();
@@ -332,13 +340,13 @@ final class RouteEncoderTest {
             BrokerGroup first, BrokerGroup second, int queues, MessageType type, GrpcClientType caller) {
         RouteEncoder encoder = new RouteEncoder(new RouteSource() {
             @Override
-            public List<BrokerGroup> groups() {
+            public List<BrokerGroup> routedGroupNames() {
                 return List.of(first, second);
             }
 
             @Override
             public List<TopicQueues> placements(String topic) {
-                return groups().stream()
+                return routedGroupNames().stream()
                         .map(group -> new TopicQueues(group, queues, List.of(type)))
                         .toList();
             }

@@ -42,7 +42,9 @@ class TopicPlacementPolicyTest {
     void queuesAreDividedEvenlyAndGrowthNeverShrinksAGroup() {
         assertThat(TopicPlacementPolicy.divideQueues(12, 3)).containsExactly(4, 4, 4);
         assertThat(TopicPlacementPolicy.divideQueues(8, 3)).containsExactly(3, 3, 2);
-        assertThat(TopicPlacementPolicy.countsAfterGrowth(List.of(8, 1, 2), 14)).containsExactly(8, 3, 3);
-        assertThat(TopicPlacementPolicy.countsAfterGrowth(List.of(8, 1), 4)).containsExactly(8, 1);
+        assertThat(TopicPlacementPolicy.queueCountsAfterGrowth(List.of(8, 1, 2), 14))
+                .containsExactly(8, 3, 3);
+        assertThat(TopicPlacementPolicy.queueCountsAfterGrowth(List.of(8, 1), 4))
+                .containsExactly(8, 1);
     }
 }

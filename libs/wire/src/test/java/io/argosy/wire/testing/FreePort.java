@@ -22,7 +22,7 @@ public final class FreePort {
     private static final int BLOCK_SIZE = 20;
     private static final FreePort OF_THIS_PROCESS = new FreePort();
 
-    private final List<ServerSocket> markerSockets = new ArrayList<>();
+    private final List<ServerSocket> blockReservationSockets = new ArrayList<>();
     private int nextPort;
 
     FreePort() {}
@@ -34,7 +34,7 @@ public final class FreePort {
     synchronized int allocate() {
         while (true) {
             if (nextPort % BLOCK_SIZE == 0) {
-                nextPort = claimBlock() + 1;
+                nextPort = claimPortBlock() + 1;
             }
             try (ServerSocket probe = new ServerSocket(nextPort++, 1, InetAddress.getLoopbackAddress())) {
                 return probe.getLocalPort();
@@ -44,10 +44,10 @@ public final class FreePort {
         }
     }
 
-    private int claimBlock() {
+    private int claimPortBlock() {
         for (int port = FIRST_PORT; port < END_PORT; port += BLOCK_SIZE) {
             try {
-                markerSockets.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+                blockReservationSockets.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
                 return port;
             } catch (IOException claimed) {
                 // Try the next block.
@@ -58,7 +58,7 @@ public final class FreePort {
     }
 
     synchronized void releaseAll() throws IOException {
-        for (ServerSocket claim : markerSockets) {
+        for (ServerSocket claim : blockReservationSockets) {
             claim.close();
         }
     }

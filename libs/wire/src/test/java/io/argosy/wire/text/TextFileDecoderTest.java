@@ -51,7 +51,7 @@ final class TextFileDecoderTest {
         SecureRandom random = new SecureRandom();
         Duration day = Duration.ofDays(1);
         CertificateAuthority.IssuedCertificate issued = CertificateAuthority.create(Instant.now(), day, random)
-                .forServer("broker-1", Instant.now(), day, random);
+                .issueForServer("broker-1", Instant.now(), day, random);
 
         assertThat(UserSecretFile.read(save("grün-42\n", charset, marked))).isEqualTo("grün-42");
         assertThat(UserSecretFile.read(save("{\n\"secret\" : \"a1\"\n}\n", charset, marked)))
@@ -71,7 +71,7 @@ final class TextFileDecoderTest {
 
     /** A cluster that has run with such a file is updated replica by replica, and opens the secrets of its users. */
     @Test
-    void rawBytesOfAClusterSecretRemainValid() throws IOException {
+    void clusterSecretFromTheUndecodedFileBytesIsStillAccepted() throws IOException {
         for (Path file :
                 new Path[] {save(OLD_SECRET, UTF_8, true), save("8 digits", Charset.forName("UTF-16LE"), true)}) {
             assertThat(ClusterSecret.load(file).deriveKeys("x").get(0)).isEqualTo(keyOf(Files.readAllBytes(file)));

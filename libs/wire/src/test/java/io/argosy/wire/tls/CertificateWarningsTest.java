@@ -40,7 +40,7 @@ final class CertificateWarningsTest {
     }
 
     private PemFiles signedBy(CertificateAuthority signer) throws IOException, GeneralSecurityException {
-        return write(signer.forServer("broker-1", Instant.now(), YEAR, RANDOM));
+        return write(signer.issueForServer("broker-1", Instant.now(), YEAR, RANDOM));
     }
 
     private ServerTlsConfig peerTlsConfig(PemFiles own) {
@@ -90,7 +90,7 @@ final class CertificateWarningsTest {
     /** Servers call each other with the same certificate. */
     @Test
     void clientOnlyCertificateIsReported() throws Exception {
-        PemFiles own = write(authority.forUser("broker-1", Instant.now(), YEAR, RANDOM));
+        PemFiles own = write(authority.issueForUser("broker-1", Instant.now(), YEAR, RANDOM));
 
         assertThat(peerTlsConfig(own).warnings(List.of(), List.of())).hasSize(1);
     }

@@ -67,12 +67,12 @@ final class PemCodecTest {
         KeyPair keys = keys(kind);
         String certificate = certificate(keys);
 
-        assertThat(FILES.content(certificate, certificate + PemCodec.of(keys.getPrivate()))
+        assertThat(FILES.parseContent(certificate, certificate + PemCodec.of(keys.getPrivate()))
                         .key())
                 .isEqualTo(keys.getPrivate());
         for (String other : List.of("RSA", "secp256r1", "secp384r1")) {
             String text = PemCodec.of(keys("other", other).getPrivate());
-            assertThatThrownBy(() -> FILES.content(certificate, text))
+            assertThatThrownBy(() -> FILES.parseContent(certificate, text))
                     .hasMessage("the key in server.key does not belong to the first certificate in server.pem");
         }
     }
@@ -86,7 +86,8 @@ final class PemCodecTest {
                 + " PARAMETERS-----\n" + pemBlock(label + " PRIVATE KEY", legacyKey(keys.getPrivate(), kind));
 
         // Loading fails if the key does not match the certificate.
-        assertThat(FILES.content(certificate(keys), text).key().getAlgorithm()).isEqualTo(label);
+        assertThat(FILES.parseContent(certificate(keys), text).key().getAlgorithm())
+                .isEqualTo(label);
     }
 
     /** Returns the key inside PKCS #8, with the curve, which other programs include and Java omits. */
@@ -114,8 +115,8 @@ final class PemCodecTest {
         System.arraycopy(number, number.length - length, padded, bytes - length, length);
         return DerEncoder.sequence(
                 DerEncoder.integer(java.math.BigInteger.ONE),
-                DerEncoder.octets(padded),
-                DerEncoder.tagged(0xa0, DerEncoder.identifier(curve)));
+                DerEncoder.octetString(padded),
+                DerEncoder.tagged(0xa0, DerEncoder.objectIdentifier(curve)));
     }
 
     private static String pemBlock(String label, byte[] content) {
@@ -141,7 +142,7 @@ final class PemCodecTest {
             {pemBlock("RSA PRIVATE KEY", some), "openssl ecparam"},
             {certificate, "there is no private key in server.key"}
         }) {
-            assertThatThrownBy(() -> FILES.content(certificate, each[0]))
+            assertThatThrownBy(() -> FILES.parseContent(certificate, each[0]))
                     .as(each[0])
                     .isInstanceOf(GeneralSecurityException.class)
                     .hasMessageContaining(each[1]);

@@ -32,17 +32,18 @@ import picocli.CommandLine.Option;
         description = {
             "Stops serving clients, and waits until everything that was acknowledged is in the backup.",
             "It then prints the command that promotes the standby cluster without loss. The hand-over can be repeated.",
-            BackupHandOverCommand.NOT_READY
+            BackupHandOverCommand.NOT_READY_NOTICE
         },
         footer = {"argosy backup hand-over --yes", "argosy backup hand-over --cancel"})
 final class BackupHandOverCommand extends MultiBrokerGroupCommand {
 
-    static final String NOT_READY = "The brokers report that they are not ready, so a load balancer disconnects them."
-            + " To repeat or cancel the hand-over then, pass --secret-file, and a name server or broker as --endpoints.";
+    static final String NOT_READY_NOTICE =
+            "The brokers report that they are not ready, so a load balancer disconnects them."
+                    + " To repeat or cancel the hand-over then, pass --secret-file, and a name server or broker as --endpoints.";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
-    private static final String NEXT_STEP =
+    private static final String NEXT_STEP_HINT =
             "Run the command again, or serve clients again with 'argosy backup hand-over --cancel'";
 
     @Option(
@@ -70,9 +71,9 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         if (!cancel) {
-            CommandFailure.usageIf(acceptTwoPrimaries, "--accept-two-primaries needs --cancel");
+            CommandFailure.throwUsageErrorIf(acceptTwoPrimaries, "--accept-two-primaries needs --cancel");
             confirmation.requireConfirmed(
-                    connection.cluster(), () -> "the broker groups will reject all sends and receives");
+                    connection.clusterLabel(), () -> "the broker groups will reject all sends and receives");
         }
     }
 
@@ -85,11 +86,11 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         }
         requireAllReady(admin, fanOut);
         if (!admin.hasClusterSecret()) {
-            connection.printNote(NOT_READY);
+            connection.printNote(NOT_READY_NOTICE);
         }
         var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, fanOut);
         if (fanOut.exitCode() != 0) {
-            throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT_STEP);
+            throw CommandFailure.failed("only some broker groups have stopped serving clients. " + NEXT_STEP_HINT);
         }
         List<Row> rows = awaitUpload(admin, fanOut);
         // A promotion needs the marks of all broker groups or of none.
@@ -121,7 +122,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         fanOut.requireAllAvailable("a hand-over needs all broker groups");
         for (Row row : rows) {
             State state = row.backup().getState();
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     state != State.ARCHIVING && state != State.HANDING_OVER && state != State.HANDED_OVER,
                     "nothing was changed, because the backup of broker group " + row.brokerGroup() + " is "
                             + row.state() + " instead of archiving; see 'argosy backup status'");
@@ -145,16 +146,16 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
             for (Row row : behind) {
                 // Fail if the leader says that the switch to the standby cluster is no longer in progress. Ignore a
                 // follower's response, because the follower may not have applied the start of the switch yet.
-                CommandFailure.rejectIf(
+                CommandFailure.rejectIfPresent(
                         row.fromLeader() && row.backup().getState() != State.HANDING_OVER,
                         "the hand-over did not complete: the backup of broker group " + row.brokerGroup() + " is now "
                                 + row.state());
             }
             String progress =
-                    behind.stream().map(BackupHandOverCommand::progress).collect(Collectors.joining("; "));
+                    behind.stream().map(BackupHandOverCommand::formatProgress).collect(Collectors.joining("; "));
             if (System.nanoTime() - startNanos >= waitMax.toNanos()) {
                 throw CommandFailure.failed("the hand-over is not complete after " + Durations.format(waitMax) + ": "
-                        + progress + ". " + NEXT_STEP);
+                        + progress + ". " + NEXT_STEP_HINT);
             }
             if (System.nanoTime() - reportedNanos >= PROGRESS_INTERVAL.toNanos()) {
                 reportedNanos = System.nanoTime();
@@ -167,10 +168,11 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    private static String progress(Row row) {
+    private static String formatProgress(Row row) {
         String problem = row.backup().getProblem();
         return row.fromLeader()
-                ? row.brokerGroup() + " has " + TextFormatting.size(row.backup().getLagBytes()) + " left to upload"
+                ? row.brokerGroup() + " has "
+                        + TextFormatting.formatSize(row.backup().getLagBytes()) + " left to upload"
                         + (problem.isEmpty() ? "" : " (" + problem + ")")
                 : row.brokerGroup() + " has no leader";
     }

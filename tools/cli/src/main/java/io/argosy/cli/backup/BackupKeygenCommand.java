@@ -43,7 +43,7 @@ final class BackupKeygenCommand extends OfflineCommand implements Runnable {
         }
         outputOptions.showText(
                 "BackupKey",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("file", file.toAbsolutePath().toString())
                         .put("keyId", keyId),
                 "backup.keyFile: " + file.toAbsolutePath());

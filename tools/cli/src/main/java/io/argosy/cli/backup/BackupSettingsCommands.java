@@ -19,10 +19,11 @@ final class BackupSettingsCommands {
 
     private BackupSettingsCommands() {}
 
-    private static ClusterChange withWindow(Action action, @Nullable Duration window) {
+    private static ClusterChange changeWithRestoreWindow(Action action, @Nullable Duration window) {
         // Reject a backup window (how far back a restore must be possible) of zero. The broker would not reject it,
         // because zero in the request means "keep the current window".
-        CommandFailure.usageIf(window != null && window.isZero(), "the backup window must be from 1m to 3650d");
+        CommandFailure.throwUsageErrorIf(
+                window != null && window.isZero(), "the backup window must be from 1m to 3650d");
         return new ChangeBackup(action, Optional.ofNullable(window), false);
     }
 
@@ -40,11 +41,11 @@ final class BackupSettingsCommands {
                 paramLabel = "DURATION",
                 converter = DurationConverter.class,
                 description = "How far back the backup must be restorable (default: the previous window, or 7d)")
-        private @Nullable Duration window;
+        private @Nullable Duration restoreWindow;
 
         @Override
         protected ClusterChange change() {
-            return withWindow(Action.ENABLE, window);
+            return changeWithRestoreWindow(Action.ENABLE, restoreWindow);
         }
     }
 
@@ -63,11 +64,11 @@ final class BackupSettingsCommands {
                 required = true,
                 converter = DurationConverter.class,
                 description = "How far back the backup must be restorable")
-        private @Nullable Duration window;
+        private @Nullable Duration restoreWindow;
 
         @Override
         protected ClusterChange change() {
-            return withWindow(Action.ALTER, window);
+            return changeWithRestoreWindow(Action.ALTER, restoreWindow);
         }
     }
 
@@ -82,7 +83,7 @@ final class BackupSettingsCommands {
         @Override
         protected ClusterChange change() {
             confirmation.requireConfirmed(
-                    connection.cluster(),
+                    connection.clusterLabel(),
                     () -> "new messages will not be backed up, and a standby cluster will no longer receive them");
             return new ChangeBackup(Action.DISABLE);
         }
@@ -109,7 +110,7 @@ final class BackupSettingsCommands {
         @Override
         protected ClusterChange change() {
             confirmation.requireConfirmed(
-                    connection.cluster(),
+                    connection.clusterLabel(),
                     () -> "the whole log will be uploaded again, and broker groups that were handed over"
                             + (acceptTwoPrimaries ? " or taken over" : "")
                             + " will serve clients again");

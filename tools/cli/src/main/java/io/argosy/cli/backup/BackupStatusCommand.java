@@ -30,19 +30,19 @@ final class BackupStatusCommand extends MultiBrokerGroupCommand {
             paramLabel = "HOST:PORT",
             description =
                     "Admin address of any replica of each broker group that is being restored, separated by commas")
-    private List<String> restoring = new ArrayList<>();
+    private List<String> restoringAddresses = new ArrayList<>();
 
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-        if (!restoring.isEmpty()) {
-            RestoreStatus.show(connection, fanOut, RestoringGroup.find(admin, restoring));
+        if (!restoringAddresses.isEmpty()) {
+            RestoreStatus.show(connection, fanOut, RestoringGroup.find(admin, restoringAddresses));
             return;
         }
         ListResult<DescribeBackup.Row> rows = new DescribeBackup().run(admin, fanOut);
-        connection.output().list(rows, () -> text(rows));
+        connection.output().printList(rows, () -> formatRows(rows));
     }
 
-    private static String text(ListResult<DescribeBackup.Row> rows) {
+    private static String formatRows(ListResult<DescribeBackup.Row> rows) {
         StringBuilder text = new StringBuilder(TerminalTable.of(rows.fields(), rows.items()));
         for (DescribeBackup.Row row : rows.items()) {
             Stream.concat(row.details().stream(), row.gracePeriod().stream())

@@ -43,7 +43,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
     private Optional<String> brokerGroup = Optional.empty();
 
     @Option(names = "--read", description = "Also download every object and check its hash")
-    private boolean read;
+    private boolean readContents;
 
     @Option(
             names = "--replay",
@@ -64,7 +64,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                         ? Optional.of(
                                 ReplayVerification.of(archive, note -> outputOptions.printNote(group + ": " + note)))
                         : Optional.empty();
-                backups.add(new VerifiedBackup(group, read, report, replayed));
+                backups.add(new VerifiedBackup(group, readContents, report, replayed));
             }
         } catch (MissingKeyException e) {
             throw CommandFailure.failed(e.getMessage() + " Pass the cluster's backup key file with --key-file.");
@@ -73,15 +73,15 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
         }
         outputOptions
                 .output()
-                .list(
+                .printList(
                         "BackupVerification",
                         backups.stream().map(VerifiedBackup::json).toList(),
-                        () -> VerifiedBackup.text(backups));
+                        () -> VerifiedBackup.formatReport(backups));
         return backups.stream().allMatch(VerifiedBackup::isIntact) ? CliExitCodes.OK : CliExitCodes.PARTIAL;
     }
 
     private List<String> groupsIn(ObjectStore store) throws IOException {
-        List<String> groups = Archive.groups(store);
+        List<String> groups = Archive.listBrokerGroups(store);
         if (groups.isEmpty()) {
             throw CommandFailure.failed(source.url() + " holds no backup. Pass the same location as in backup.url.");
         }
@@ -94,12 +94,12 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
 
     private VerificationReport verify(Archive archive, String group) throws IOException {
         try (ProgressLine progress =
-                new ProgressLine("journal records and checkpoints of " + group, outputOptions.progress())) {
+                new ProgressLine("journal records and checkpoints of " + group, outputOptions.progressWriter())) {
             // Without a terminal there is no live progress line.
-            VerificationProgress notes = outputOptions.progress().isEmpty()
+            VerificationProgress notes = outputOptions.progressWriter().isEmpty()
                     ? progressReporter(group, progress::elapsed, outputOptions::printNote)
                     : VerificationProgress.NONE;
-            return archive.verify(read, (timeline, done, total) -> {
+            return archive.verify(readContents, (timeline, done, total) -> {
                 progress.add(1);
                 notes.onProgress(timeline, done, total);
             });

@@ -26,15 +26,15 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
      *
      * @param required whether a broker that is too old is an error
      */
-    PromotionReport check(boolean required, Consumer<String> notes) {
-        return attempt(restore -> {
+    PromotionReport runPromotionChecks(boolean required, Consumer<String> notes) {
+        return runWithRetries(restore -> {
             if (restore.hasPromotion()) {
-                requireAsRequested(restore.getPromotion());
+                requireMatchesRequest(restore.getPromotion());
                 notes.accept("broker group " + group + " is already promoted");
             } else if (restore.getChecksPromotion()) {
                 return call(stub -> stub.checkPromotion(request)).getReport();
             } else {
-                CommandFailure.rejectIf(
+                CommandFailure.rejectIfPresent(
                         required || !request.getExpectedMark().isEmpty(),
                         "the broker at " + address + " is too old for --dry-run and --expect-mark: upgrade it");
                 notes.accept("warning: broker group " + group + " runs an older version, which does not check a"
@@ -47,7 +47,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
 
     void promote() {
         // An older broker would ignore the mark in Promote, but it rejects PromoteChecked.
-        requireAsRequested(attempt(restore -> restore.hasPromotion()
+        requireMatchesRequest(runWithRetries(restore -> restore.hasPromotion()
                 ? restore.getPromotion()
                 : call(stub -> request.getExpectedMark().isEmpty()
                                 ? stub.promote(request)
@@ -56,20 +56,20 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
     }
 
     /** Fails if the promotion that took effect is not the requested one. */
-    void requireAsRequested(Promotion promotion) {
+    void requireMatchesRequest(Promotion promotion) {
         String already = "the broker group at " + address + " was already promoted ";
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 promotion.getTakeOver() != request.getTakeOver(),
-                already + "with --" + PromoteCommand.mode(promotion.getTakeOver()));
-        CommandFailure.rejectIf(
+                already + "with --" + PromoteCommand.modeName(promotion.getTakeOver()));
+        CommandFailure.rejectIfPresent(
                 !request.getExpectedMark().isEmpty()
                         && !request.getExpectedMark().equals(promotion.getMark()),
                 already + "without the mark " + request.getExpectedMark());
     }
 
-    private <T> T attempt(Function<RestoreInfo, T> action) {
+    private <T> T runWithRetries(Function<RestoreInfo, T> action) {
         return admin.withRetries(
-                () -> action.apply(admin.describeAt(address).getRestore()),
+                () -> action.apply(admin.describeReplicaAt(address).getRestore()),
                 failure -> failure.isRetryable() || (failure.isUnsupported() && !failure.isRejected()));
     }
 

@@ -62,7 +62,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
 
     private static final OutputFields<PromotedGroup> FIELDS = new OutputFields<PromotedGroup>()
             .columnAndJson("BROKER GROUP", "brokerGroup", PromotedGroup::group)
-            .columnAndJson("PROMOTED AS", "mode", promoted -> mode(promoted.promotion.getTakeOver()))
+            .columnAndJson("PROMOTED AS", "mode", promoted -> modeName(promoted.promotion.getTakeOver()))
             .columnAndJson(
                     "RESTORED TO",
                     "restoredTo",
@@ -93,36 +93,38 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             names = "--copy",
             description = "Start an independent copy that never writes to the backup, for example for a drill. Give it"
                     + " its own name servers")
-    private boolean copy;
+    private boolean copyMode;
 
     @Option(
             names = "--expect-mark",
             paramLabel = "MARK",
             description = "Promote only if the replay has reached this mark, which 'argosy backup hand-over' prints."
                     + " Repeat the option for each broker group")
-    private List<String> marks = new ArrayList<>();
+    private List<String> handOverMarks = new ArrayList<>();
 
     @Option(names = "--dry-run", description = "Show the result of each check, and change nothing")
     private boolean dryRun;
 
     @Mixin
-    private final AcceptLossOption losses = new AcceptLossOption();
+    private final AcceptLossOption acceptedLosses = new AcceptLossOption();
 
     @Mixin
     private final ConfirmationOption confirmation = new ConfirmationOption();
 
     @Override
     public void run() {
-        CommandFailure.usageIf(
-                takeOver == copy,
+        CommandFailure.throwUsageErrorIf(
+                takeOver == copyMode,
                 "specify either --take-over, which replaces the original broker groups, or --copy, which leaves them alone");
-        var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).addAllAcceptedLosses(losses.names());
+        var request = PromoteStandbyRequest.newBuilder()
+                .setTakeOver(takeOver)
+                .addAllAcceptedLosses(acceptedLosses.acceptedLossNames());
         connection.setDefaultTimeout(STEP_TIMEOUT);
         try (AdminClient admin = connection.admin();
                 AdminClient probe = connection.admin(RestoringGroup.REPLICA_TIMEOUT)) {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
-            Map<String, String> markOfGroup = marksOf(groups);
+            Map<String, String> markOfGroup = handOverMarksByGroup(groups);
             if (!dryRun) {
                 confirmation.requireConfirmed(
                         "the replicas at " + String.join(", ", addresses), () -> confirmationText(groups));
@@ -137,13 +139,13 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                                     .build()))
                     .toList();
             SortedMap<String, PromotionReport> reports = new TreeMap<>();
-            promotions.forEach(
-                    promotion -> reports.put(promotion.group(), promotion.check(dryRun, connection::printNote)));
+            promotions.forEach(promotion ->
+                    reports.put(promotion.group(), promotion.runPromotionChecks(dryRun, connection::printNote)));
             PromotionChecklist checklist = new PromotionChecklist(reports);
             if (dryRun) {
                 checklist.print(connection.output());
             }
-            CommandFailure.rejectIf(checklist.rejection());
+            CommandFailure.rejectIfPresent(checklist.rejectionReason());
             if (!dryRun) {
                 checklist.printNotes(connection::printNote);
                 promote(probe, groups, promotions);
@@ -155,19 +157,20 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     }
 
     /** Returns the mark of each broker group. Either every broker group has a mark, or none has. */
-    private Map<String, String> marksOf(List<RestoringGroup> groups) {
+    private Map<String, String> handOverMarksByGroup(List<RestoringGroup> groups) {
         Map<String, String> byGroup = new TreeMap<>();
         try {
-            marks.stream().map(HandOverMark::parse).forEach(mark -> byGroup.put(mark.group(), mark.toString()));
+            handOverMarks.stream().map(HandOverMark::parse).forEach(mark -> byGroup.put(mark.group(), mark.toString()));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("invalid --expect-mark: " + e.getMessage());
         }
         List<String> names = groups.stream().map(RestoringGroup::name).toList();
-        CommandFailure.usageIf(
-                !marks.isEmpty()
-                        && (marks.size() != names.size() || !byGroup.keySet().containsAll(names)),
+        CommandFailure.throwUsageErrorIf(
+                !handOverMarks.isEmpty()
+                        && (handOverMarks.size() != names.size()
+                                || !byGroup.keySet().containsAll(names)),
                 "each broker group needs one address in --admin and one --expect-mark, but the addresses belong to "
-                        + names + " and the marks are " + marks);
+                        + names + " and the marks are " + handOverMarks);
         return byGroup;
     }
 
@@ -191,15 +194,15 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         for (int i = 0; i < groups.size(); i++) {
             PromotedGroup group = new PromotedGroup(groups.get(i).name(), awaitLeader(probe, groups.get(i)));
             requireRequestedMode(group);
-            promotions.get(i).requireAsRequested(group.promotion);
+            promotions.get(i).requireMatchesRequest(group.promotion);
             promoted.add(group);
         }
-        connection.output().list("Promotion", promoted, FIELDS);
+        connection.output().printList("Promotion", promoted, FIELDS);
         promoted.stream()
                 .filter(group -> !group.promotion.getWarning().isEmpty())
                 .forEach(group -> connection.printNote("warning: broker group " + group.group
                         + " was promoted with a loss: " + ControlCharEscaper.escape(group.promotion.getWarning())));
-        if (!marks.isEmpty()) {
+        if (!handOverMarks.isEmpty()) {
             connection.printNote(
                     "next, point the applications to this cluster, and stop the original brokers if they still run");
         } else if (takeOver) {
@@ -209,13 +212,13 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         }
     }
 
-    static String mode(boolean takeOver) {
+    static String modeName(boolean takeOver) {
         return takeOver ? "take-over" : "copy";
     }
 
     private String confirmationText(List<RestoringGroup> groups) {
         String names = groups.stream()
-                .map(group -> group.name() + " (" + group.target() + ")")
+                .map(group -> group.name() + " (" + group.restoreTargetText() + ")")
                 .collect(Collectors.joining(", "));
         return "this ends the replay of broker group " + names + " permanently"
                 + (takeOver
@@ -238,7 +241,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             if (replaying.isEmpty() && group.firstInState(RESTORE_STATE_FAILED).isPresent()) {
                 Replica failed = group.firstInState(RESTORE_STATE_FAILED).get();
                 RestoreInfo restore = failed.restoreInfo().orElseThrow();
-                CommandFailure.rejectIf(
+                CommandFailure.rejectIfPresent(
                         restore.getTargetMillis() != 0 || restore.getReplayedIndex() == 0,
                         "the replay of broker group " + group.name() + " has stopped: " + failed.problem());
                 return failed; // A standby that cannot read the backup may still accept promotion.
@@ -252,7 +255,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 connection.printNote("broker group " + group.name() + " is replaying the backup: " + percent + " %");
             }
             Sleeper.sleep(POLL_INTERVAL);
-            group = admin.withRetries(() -> requireStarted(first.refreshed(probe)));
+            group = admin.withRetries(() -> requireStarted(first.withRefreshedStatus(probe)));
         }
     }
 
@@ -268,10 +271,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     }
 
     private void requireRequestedMode(PromotedGroup promoted) {
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 promoted.promotion.getTakeOver() != takeOver,
                 "a simultaneous command took effect instead: broker group " + promoted.group + " was promoted with --"
-                        + mode(promoted.promotion.getTakeOver())
+                        + modeName(promoted.promotion.getTakeOver())
                         + (takeOver
                                 ? ". This command has fenced the original group, so run 'argosy backup enable' on the copy"
                                 : ", which has fenced the original group"));
@@ -286,7 +289,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
     private Promotion awaitLeader(AdminClient probe, RestoringGroup group) {
         long endNanos = System.nanoTime() + connection.timeout().toNanos();
         while (true) {
-            Optional<Promotion> decided = group.refreshed(probe).replicas().stream()
+            Optional<Promotion> decided = group.withRefreshedStatus(probe).replicas().stream()
                     .filter(replica -> replica.hasState(RESTORE_STATE_PROMOTED))
                     .flatMap(replica -> replica.response().stream())
                     .filter(replica -> replica.getLeaderId() != 0

@@ -20,7 +20,7 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
 
     private record Row(String group, PromotionReport report, PromotionCheck check) {
 
-        String result() {
+        String resultText() {
             return switch (check.getResult()) {
                 case CHECK_RESULT_PASSED -> "passed";
                 case CHECK_RESULT_ACCEPTED -> "accepted";
@@ -29,9 +29,9 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
         }
 
         /** Does not use a table, which would shorten the detail. */
-        String line() {
+        String formatLine() {
             return ControlCharEscaper.escape(
-                            "%s  %-14s  %-8s  %s".formatted(group, check.getName(), result(), check.getDetail()))
+                            "%s  %-14s  %-8s  %s".formatted(group, check.getName(), resultText(), check.getDetail()))
                     + System.lineSeparator();
         }
     }
@@ -39,7 +39,7 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .json("brokerGroup", Row::group)
             .json("check", row -> row.check.getName())
-            .json("result", Row::result)
+            .json("result", Row::resultText)
             .json("detail", row -> row.check.getDetail())
             .jsonIfSet("loss", row -> row.check.getLoss())
             .json(
@@ -52,17 +52,17 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
         List<Row> rows = new ArrayList<>();
         reports.forEach(
                 (group, report) -> report.getChecksList().forEach(check -> rows.add(new Row(group, report, check))));
-        output.list(
+        output.printList(
                 new ListResult<>("PromotionCheck", rows, FIELDS),
-                () -> rows.stream().map(Row::line).collect(Collectors.joining()));
+                () -> rows.stream().map(Row::formatLine).collect(Collectors.joining()));
     }
 
     /** Returns why the promotion is rejected; empty if all broker groups may be promoted. */
-    Optional<String> rejection() {
+    Optional<String> rejectionReason() {
         boolean fenced = reports.values().stream().anyMatch(PromotionReport::getFenced);
         return reports.entrySet().stream()
                 .flatMap(group ->
-                        PromotionReports.failures(group.getValue())
+                        PromotionReports.describeFailures(group.getValue())
                                 .map(text -> groupMessage(group.getKey(), text))
                                 .stream())
                 .reduce((first, second) -> first + "; " + second)

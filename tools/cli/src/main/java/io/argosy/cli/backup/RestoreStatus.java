@@ -23,7 +23,7 @@ final class RestoreStatus {
                 .distinct()
                 .collect(Collectors.joining());
         output.output()
-                .list(
+                .printList(
                         new ListResult<>("Restore", replicas, RestoringGroup.FIELDS),
                         () -> TerminalTable.of(RestoringGroup.FIELDS, replicas) + problems);
         if (!problems.isEmpty()) {

@@ -61,7 +61,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
             return restoreInfo().filter(restore -> !hasState(RestoreState.RESTORE_STATE_PROMOTED));
         }
 
-        private Optional<Instant> replayedTo() {
+        private Optional<Instant> replayedUpToTime() {
             return restoreInfo()
                     .map(restore -> restore.hasPromotion()
                             ? restore.getPromotion().getEndMillis()
@@ -93,7 +93,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
             .columnAndJson(
                     "REPLAYED TO",
                     "replayedTo",
-                    replica -> replica.replayedTo().map(Instant::toString),
+                    replica -> replica.replayedUpToTime().map(Instant::toString),
                     ColumnLayout.PLAIN.dropOrder(3))
             .column("LAG", replica -> replica.lag().map(Durations::formatRounded), ColumnLayout.PLAIN.dropOrder(2))
             .json("lagMillis", replica -> replica.lag().map(Duration::toMillis))
@@ -123,7 +123,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                             .anyMatch(member -> member.address.equals(replica.address));
             if (!known) {
                 // If the replica was unreachable, this repeated request throws the real error, with its exit code.
-                admin.describeAt(replica.address);
+                admin.describeReplicaAt(replica.address);
                 throw CommandFailure.rejected("the broker at " + replica.address + " is not being restored. Check that"
                         + " --admin names the standby or the restored cluster, not the primary. A restore needs"
                         + " restore.from and empty data directories on all replicas of the broker group");
@@ -147,7 +147,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
     }
 
     /** Returns a copy of this broker group with a newly requested status for each replica. */
-    RestoringGroup refreshed(AdminClient admin) {
+    RestoringGroup withRefreshedStatus(AdminClient admin) {
         return new RestoringGroup(
                 name,
                 queryReplicas(
@@ -157,7 +157,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
     private static List<Replica> queryReplicas(AdminClient admin, String group, List<String> addresses) {
         return ParallelRequests.start(addresses, address -> {
                     try {
-                        return new Replica(group, address, Optional.of(admin.describeAt(address)), "");
+                        return new Replica(group, address, Optional.of(admin.describeReplicaAt(address)), "");
                     } catch (CommandFailure e) {
                         return new Replica(group, address, Optional.empty(), e.getMessage());
                     }
@@ -168,7 +168,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
     }
 
     /** Returns the point in time to which the broker group is restored from its backup, as text for the user. */
-    String target() {
+    String restoreTargetText() {
         return replicas.stream()
                 .flatMap(replica -> replica.restoreInfo().stream())
                 .map(restore ->
@@ -178,7 +178,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
                 .map(millis -> "at " + Instant.ofEpochMilli(millis))
                 .orElse("at the end of the backup"
                         + replicas.stream()
-                                .flatMap(replica -> replica.replayedTo().stream())
+                                .flatMap(replica -> replica.replayedUpToTime().stream())
                                 .max(Comparator.naturalOrder())
                                 .map(time -> ", so far " + time)
                                 .orElse(""));

@@ -48,7 +48,7 @@ record VerifiedBackup(
      * Formats the verification results as text. A table lists the time ranges to which each broker group can be
      * restored. The lines below it describe missing or corrupt backup data, and summarize each broker group's backup.
      */
-    static String text(List<VerifiedBackup> backups) {
+    static String formatReport(List<VerifiedBackup> backups) {
         List<Row> rows = backups.stream().flatMap(VerifiedBackup::rows).toList();
         StringBuilder text = new StringBuilder(rows.isEmpty() ? "" : TerminalTable.of(COLUMNS, rows));
         for (VerifiedBackup backup : backups) {
@@ -66,7 +66,7 @@ record VerifiedBackup(
     }
 
     ObjectNode json() {
-        ObjectNode json = JsonDocuments.object()
+        ObjectNode json = JsonDocuments.newObject()
                 .put("brokerGroup", brokerGroup)
                 .put("intact", isIntact())
                 .put("contentsRead", contentsRead)
@@ -77,20 +77,20 @@ record VerifiedBackup(
             damage.addObject()
                     .put("key", problem.key())
                     .put("problem", problem.problem())
-                    .put("affects", problem.affects());
+                    .put("affects", problem.affectedData());
         }
         ArrayNode timelines = json.putArray("timelines");
-        report.timelines().forEach(timeline -> describe(timeline, timelines.addObject()));
+        report.timelines().forEach(timeline -> addTimelineToJson(timeline, timelines.addObject()));
         return json;
     }
 
-    private static void describe(VerifiedTimeline timeline, ObjectNode json) {
+    private static void addTimelineToJson(VerifiedTimeline timeline, ObjectNode json) {
         JournalHead head = timeline.head();
         json.put("id", head.timeline().toString())
                 .put("sealed", head.seal().isPresent())
                 .put("sizeBytes", head.sizeBytes())
                 .put("checkpoints", head.checkpoints().size())
-                .put("checkedObjects", timeline.objects());
+                .put("checkedObjects", timeline.objectCount());
         head.parent()
                 .ifPresent(parent ->
                         json.put("parent", parent.timeline().toString()).put("forkIndex", parent.index()));
@@ -101,9 +101,9 @@ record VerifiedBackup(
                     .put("to", period.to().time().toString());
         }
         ArrayNode gaps = json.putArray("gaps");
-        for (Gap gap : head.interruptions()) {
+        for (Gap gap : head.gapsEndingRestorablePeriods()) {
             gaps.addObject()
-                    .put("from", gap.last().time().toString())
+                    .put("from", gap.lastBeforeGap().time().toString())
                     .put("to", gap.resumeAfter().time().toString());
         }
     }
@@ -119,14 +119,15 @@ record VerifiedBackup(
     private List<String> findings() {
         List<String> lines = new ArrayList<>();
         report.timelines().stream()
-                .flatMap(timeline -> timeline.head().interruptions().stream())
+                .flatMap(timeline -> timeline.head().gapsEndingRestorablePeriods().stream())
                 .distinct()
-                .forEach(gap -> lines.add("the backup has a gap from "
-                        + gap.last().time() + " to " + gap.resumeAfter().time()));
+                .forEach(gap -> lines.add(
+                        "the backup has a gap from " + gap.lastBeforeGap().time() + " to "
+                                + gap.resumeAfter().time()));
         report.problems().forEach(problem -> lines.add("the object " + problem));
         if (report.isIntact()) {
             long objects = report.timelines().stream()
-                    .mapToLong(VerifiedTimeline::objects)
+                    .mapToLong(VerifiedTimeline::objectCount)
                     .sum();
             lines.add("no damage found in " + TextFormatting.count(objects, "object")
                     + (contentsRead ? "" : "; add --read to check their contents"));

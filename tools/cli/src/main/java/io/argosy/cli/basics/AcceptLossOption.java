@@ -16,17 +16,17 @@ public final class AcceptLossOption {
             paramLabel = "LOSS",
             description = "Accept the loss that a failed check of the restore has named: newer-entries, newer-users,"
                     + " user-secrets, oldest-messages, restore-times or damaged-messages. Can be repeated")
-    private List<String> names = new ArrayList<>();
+    private List<String> acceptedLossNames = new ArrayList<>();
 
     /** Returns the names of the accepted losses, or fails with a usage error if one is unknown. */
-    public List<String> names() {
+    public List<String> acceptedLossNames() {
         List<String> known =
                 Stream.of(PromotionLoss.values()).map(PromotionLoss::label).toList();
-        for (String name : names) {
-            CommandFailure.usageIf(
+        for (String name : acceptedLossNames) {
+            CommandFailure.throwUsageErrorIf(
                     !known.contains(name),
                     "invalid --accept-loss '" + name + "': use one of " + String.join(", ", known));
         }
-        return names;
+        return acceptedLossNames;
     }
 }

@@ -9,7 +9,7 @@ import picocli.CommandLine.TypeConversionException;
 public final class ReserveConverter implements ITypeConverter<Long> {
 
     private static final String NONE = "none";
-    private static final ConfigValueType<Long> SIZE = ConfigValueType.bytes(0, TopicLimits.RESERVE_BYTES_MAX);
+    private static final ConfigValueType<Long> SIZE_TYPE = ConfigValueType.bytes(0, TopicLimits.RESERVE_BYTES_MAX);
 
     @Override
     public Long convert(String text) {
@@ -27,7 +27,7 @@ public final class ReserveConverter implements ITypeConverter<Long> {
      */
     public static long parse(String text) {
         try {
-            return text.equalsIgnoreCase(NONE) ? 0 : SIZE.read(text);
+            return text.equalsIgnoreCase(NONE) ? 0 : SIZE_TYPE.read(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     "'" + text + "' is not valid; use a number and a unit (B, KiB, MiB or GiB), up to "
@@ -38,6 +38,6 @@ public final class ReserveConverter implements ITypeConverter<Long> {
 
     /** Returns the shortest text that {@link #parse} turns into the size. */
     public static String format(long bytes) {
-        return bytes == 0 ? NONE : SIZE.write(bytes);
+        return bytes == 0 ? NONE : SIZE_TYPE.write(bytes);
     }
 }

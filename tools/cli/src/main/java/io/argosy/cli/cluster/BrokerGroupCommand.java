@@ -51,16 +51,16 @@ public final class BrokerGroupCommand extends ParentCommand {
         public Integer call() {
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             var groups = connection.run(new ListBrokerGroups(), fanOut);
-            connection.output().list(groups, () -> text(groups));
+            connection.output().printList(groups, () -> formatGroups(groups));
             return fanOut.exitCode();
         }
 
-        private static String text(ListResult<ListBrokerGroups.Row> groups) {
+        private static String formatGroups(ListResult<ListBrokerGroups.Row> groups) {
             StringBuilder text = new StringBuilder(TerminalTable.of(groups.fields(), groups.items()));
             for (ListBrokerGroups.Row row : groups.items()) {
                 row.drainStatus()
                         .ifPresent(drainStatus -> text.append(
-                                drainStatus.items().isEmpty()
+                                drainStatus.remainingItems().isEmpty()
                                         ? "%nNothing is left in %s: argosy broker-group remove %<s%n"
                                                 .formatted(drainStatus.brokerGroup())
                                         : "%nLeft in %s:%n%s%n"
@@ -88,11 +88,11 @@ public final class BrokerGroupCommand extends ParentCommand {
          * Marks the broker group as draining or as serving again. Then waits until the name servers' routes reflect the
          * change, so that the user's next command sees it.
          */
-        final void changeStage(Group group, boolean draining, AdminClient admin) {
+        final void setDraining(Group group, boolean draining, AdminClient admin) {
             var stage = draining
                     ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING
                     : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
-            admin.request(group, stub -> stub.changeStage(request(stage)));
+            admin.request(group, stub -> stub.changeStage(buildRequest(stage)));
             admin.withRetries(
                     () -> {
                         if (admin.group(name).leaving() != draining) {
@@ -105,7 +105,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                     failure -> true);
         }
 
-        static ChangeStageRequest request(BrokerGroupStage stage) {
+        static ChangeStageRequest buildRequest(BrokerGroupStage stage) {
             return ChangeStageRequest.newBuilder().setStage(stage).build();
         }
     }
@@ -133,10 +133,10 @@ public final class BrokerGroupCommand extends ParentCommand {
             }
             List<Group> draining =
                     all.stream().filter(other -> !staying.contains(other)).toList();
-            ObjectNode body = JsonDocuments.object().put("name", name);
+            ObjectNode body = JsonDocuments.newObject().put("name", name);
             var spread = body.putArray("spread");
             for (Left drainStatus :
-                    BrokerGroupDrainStatus.fetch(group, all, admin).items()) {
+                    BrokerGroupDrainStatus.fetch(group, all, admin).remainingItems()) {
                 if (drainStatus.getKind() == Left.Kind.ONLY_PLACE) {
                     Group to = TopicPlacementPolicy.rankGroups(drainStatus.getTopic(), staying, Group::name)
                             .get(0);
@@ -150,7 +150,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                     spread.addObject().put("topic", drainStatus.getTopic()).put("brokerGroup", to.name());
                 }
             }
-            changeStage(group, true, admin);
+            setDraining(group, true, admin);
             connection.showText(
                     "BrokerGroupDrained",
                     body,
@@ -170,10 +170,10 @@ public final class BrokerGroupCommand extends ParentCommand {
     static final class Undrain extends StageChangeCommand {
         @Override
         void run(Group group, AdminClient admin) {
-            changeStage(group, false, admin);
+            setDraining(group, false, admin);
             connection.showText(
                     "BrokerGroupUndrained",
-                    JsonDocuments.object().put("name", name),
+                    JsonDocuments.newObject().put("name", name),
                     "broker group " + name + " is active again; queues that were added to other broker groups remain");
         }
     }
@@ -203,12 +203,12 @@ public final class BrokerGroupCommand extends ParentCommand {
                 requireEmpty(drainStatus);
                 ChangeStageResponse response = admin.request(
                         group,
-                        stub -> stub.changeStage(request(BrokerGroupStage.BROKER_GROUP_STAGE_GONE)),
+                        stub -> stub.changeStage(buildRequest(BrokerGroupStage.BROKER_GROUP_STAGE_GONE)),
                         said -> said.getOvertaken() ? AdminStatus.getDefaultInstance() : said.getStatus());
                 if (!response.getOvertaken()) {
                     connection.showText(
                             "BrokerGroupRemoved",
-                            JsonDocuments.object().put("name", name).put("messages", drainStatus.retainedMessages()),
+                            JsonDocuments.newObject().put("name", name).put("messages", drainStatus.retainedMessages()),
                             "removed broker group " + name + "; stop its processes");
                     return;
                 }
@@ -223,16 +223,16 @@ public final class BrokerGroupCommand extends ParentCommand {
                 throw CommandFailure.rejected(
                         "broker group " + name + " has not been drained; first run: argosy broker-group drain " + name);
             }
-            if (!drainStatus.items().isEmpty()) {
+            if (!drainStatus.remainingItems().isEmpty()) {
                 throw CommandFailure.rejected(
                         "broker group " + name + " is not empty yet:" + System.lineSeparator() + drainStatus.text());
             }
             drainStatus
-                    .describeLoss()
-                    .ifPresent(loss -> confirmation.requireConfirmed(connection.cluster(), () -> loss));
+                    .describeDataLoss()
+                    .ifPresent(loss -> confirmation.requireConfirmed(connection.clusterLabel(), () -> loss));
             if (!drainStatus.forwardedProducers().isEmpty()) {
                 confirmation.requireConfirmed(
-                        connection.cluster(),
+                        connection.clusterLabel(),
                         () -> "after the broker group is removed, the producers that still send to it will fail");
             }
         }

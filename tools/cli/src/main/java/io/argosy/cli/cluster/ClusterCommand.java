@@ -47,18 +47,19 @@ public final class ClusterCommand extends ParentCommand {
                 names = "--no-groups",
                 description = "Skip the checks of consumer groups and dead-letter queues. This is faster if the cluster"
                         + " has thousands of consumer groups")
-        private boolean noGroups;
+        private boolean skipConsumerGroups;
 
         @Override
         public Integer call() {
-            var status = new DescribeCluster(!noGroups)
+            var status = new DescribeCluster(!skipConsumerGroups)
                     .run(connection.config(), new BrokerGroupFanOut(connection::printNote));
             connection.show(
-                    status, () -> text(status.health()) + TerminalTable.of(DescribeCluster.REPLICAS, status.rows()));
+                    status,
+                    () -> formatHealth(status.health()) + TerminalTable.of(DescribeCluster.REPLICAS, status.rows()));
             return status.health().problems().isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         }
 
-        private static String text(ClusterHealth health) {
+        private static String formatHealth(ClusterHealth health) {
             StringBuilder text = new StringBuilder();
             String newline = System.lineSeparator();
             health.problems().forEach(problem -> text.append("!! " + ControlCharEscaper.escape(problem) + newline));

@@ -59,14 +59,14 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
             paramLabel = "FILE",
             description = "Configuration file of the broker on this machine. The command takes the replica, the"
                     + " addresses and the credentials from it, and ignores the connection options")
-    private @Nullable Path config;
+    private @Nullable Path configFile;
 
     @Option(
             names = "--wait",
             paramLabel = "DURATION",
             defaultValue = "30s",
             description = "Maximum time to wait for the other replicas (default: ${DEFAULT-VALUE})")
-    private Duration wait = Duration.ZERO;
+    private Duration waitTimeout = Duration.ZERO;
 
     @Option(
             names = "--route-refresh",
@@ -75,24 +75,24 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
             description =
                     "Interval at which remoting producers refresh their routes (pollNameServerInterval). The"
                             + " command waits 5s longer than this, at most twice; 0s skips the wait (default: ${DEFAULT-VALUE})")
-    private Duration routeRefresh = Duration.ZERO;
+    private Duration routeRefreshInterval = Duration.ZERO;
 
     @Option(names = "--undo", description = "Cancel the drain, so that the replica can become leader again")
     private boolean undo;
 
     @Override
     public void run() {
-        CommandFailure.usageIf((id == 0) == (config == null), "pass either --replica or --config");
-        if (config == null) {
+        CommandFailure.throwUsageErrorIf((id == 0) == (configFile == null), "pass either --replica or --config");
+        if (configFile == null) {
             try (AdminClient admin = connection.admin()) {
                 run(
                         admin,
-                        AdminClient.requireSingle(
+                        AdminClient.requireSingleGroup(
                                 brokerGroup.fanOut(connection::printNote).groups(admin)));
             }
         } else {
-            run(LocalReplica.read(
-                    config,
+            run(LocalReplica.fromConfigFile(
+                    configFile,
                     RootCommandOptions.environmentOf(connection.command()).environment()));
         }
     }
@@ -109,9 +109,9 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
             }
             // A learner serves clients too.
             if (member.isPresent()) {
-                drain(admin, group, !undo);
+                setDrained(admin, group, !undo);
                 if (!undo) {
-                    awaitProducers(admin, group);
+                    awaitProducersRerouted(admin, group);
                 }
             }
             printOutcome("replica " + id + " is not a voter" + (undo ? "" : ": you can stop it now"));
@@ -120,39 +120,40 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
 
     private void run(AdminClient admin, Group group) {
         if (undo) {
-            drain(admin, group, false);
+            setDrained(admin, group, false);
             printOutcome("replica " + id + " can become leader again");
             return;
         }
         boolean led = awaitHealthyMajority(admin, group).getReplicaId() == id;
-        drain(admin, group, true);
-        handOver(admin, group);
-        if (awaitProducers(admin, group)) {
-            handOver(admin, group); // Another replica may have failed during the wait.
+        setDrained(admin, group, true);
+        handOverLeadership(admin, group);
+        if (awaitProducersRerouted(admin, group)) {
+            handOverLeadership(admin, group); // Another replica may have failed during the wait.
         }
         printOutcome("replica " + id + (led ? " is no longer the leader" : " is not the leader")
                 + ", and the other replicas have caught up: you can stop it now");
     }
 
-    private boolean awaitProducers(AdminClient admin, Group group) {
-        return new RemotingProducerWaiter(() -> admin.describeAll(group), Sleeper::sleep, connection::printNote)
-                .await(id, routeRefresh);
+    private boolean awaitProducersRerouted(AdminClient admin, Group group) {
+        return new RemotingProducerWaiter(
+                        () -> admin.describeRespondingReplicas(group), Sleeper::sleep, connection::printNote)
+                .awaitProducersRerouted(id, routeRefreshInterval);
     }
 
     /** Ensures that another replica leads a healthy majority, and cancels the drain if that fails. */
-    private void handOver(AdminClient admin, Group group) {
+    private void handOverLeadership(AdminClient admin, Group group) {
         try {
             // Check the other replicas again, because another operator may have drained one of them in the meantime.
             if (awaitHealthyMajority(admin, group).getReplicaId() == id) {
-                MembershipOperations.transfer(admin, group, 0);
+                MembershipOperations.transferLeadership(admin, group, 0);
             }
         } catch (CommandFailure e) {
-            drain(admin, group, false);
+            setDrained(admin, group, false);
             throw e;
         }
     }
 
-    private void drain(AdminClient admin, Group group, boolean drained) {
+    private void setDrained(AdminClient admin, Group group, boolean drained) {
         SingleReplicaCommand.callReplica(
                 admin,
                 group,
@@ -162,7 +163,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
 
     private void printOutcome(String sentence) {
         connection.showText(
-                "ReplicaDrained", JsonDocuments.object().put("replicaId", id).put("drained", !undo), sentence);
+                "ReplicaDrained", JsonDocuments.newObject().put("replicaId", id).put("drained", !undo), sentence);
     }
 
     /** Waits until the other replicas can form a healthy majority, and returns the leader's status. */
@@ -171,13 +172,13 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
         long startNanos = System.nanoTime();
         String lastReported = "";
         while (true) {
-            List<DescribeReplicaResponse> responses = admin.describeAll(group);
-            Optional<String> obstacle = drainBlocker(id, responses);
+            List<DescribeReplicaResponse> responses = admin.describeRespondingReplicas(group);
+            Optional<String> obstacle = reasonNotToDrain(id, responses);
             if (obstacle.isEmpty()) {
                 return leader(responses).orElseThrow();
             }
-            CommandFailure.rejectIf(
-                    Duration.ofNanos(System.nanoTime() - startNanos).compareTo(wait) >= 0,
+            CommandFailure.rejectIfPresent(
+                    Duration.ofNanos(System.nanoTime() - startNanos).compareTo(waitTimeout) >= 0,
                     "do not stop replica " + id + ": " + obstacle.get());
             if (!obstacle.get().equals(lastReported)) {
                 lastReported = obstacle.get();
@@ -198,7 +199,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
      *
      * @throws CommandFailure if the broker group has too few voters to tolerate a stopped replica
      */
-    static Optional<String> drainBlocker(int id, List<DescribeReplicaResponse> responses) {
+    static Optional<String> reasonNotToDrain(int id, List<DescribeReplicaResponse> responses) {
         if (leader(responses).isEmpty()) {
             return Optional.of("the broker group has no leader; see 'argosy raft status'");
         }
@@ -209,7 +210,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
                 .toList();
         List<Integer> others = voters.stream().filter(voter -> voter != id).toList();
         int spare = others.size() - (voters.size() / 2 + 1);
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 spare < 0,
                 "broker group " + leader.getGroupName() + " has "
                         + (others.isEmpty() ? "only this replica" : "two replicas")

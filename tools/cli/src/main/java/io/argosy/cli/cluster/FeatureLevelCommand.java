@@ -58,13 +58,13 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 paramLabel = "N",
                 description = "Keep the feature level at N, so that you can still downgrade the replicas. To cancel the"
                         + " hold, use --raise")
-        private @Nullable Integer hold;
+        private @Nullable Integer levelCap;
     }
 
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         for (GroupResult<GroupStatus> part :
-                fanOut.change(admin, fanOut.groups(admin), group -> changeAndDescribe(admin, group))) {
+                fanOut.applyChange(admin, fanOut.groups(admin), group -> changeAndDescribe(admin, group))) {
             if (!show(part.response().group, part.response().replicas)) {
                 fanOut.markPartial();
             }
@@ -74,13 +74,13 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
     private record GroupStatus(DescribeReplicaResponse group, List<DescribeReplicaResponse> replicas) {}
 
     private GroupStatus changeAndDescribe(AdminClient admin, Group group) {
-        if (change != null && change.hold != null) {
-            hold(admin, group, change.hold);
+        if (change != null && change.levelCap != null) {
+            hold(admin, group, change.levelCap);
         } else if (change != null && change.raise) {
             hold(admin, group, Integer.MAX_VALUE);
             admin.request(group, stub -> stub.raiseFeatures(RaiseFeaturesRequest.getDefaultInstance()));
         }
-        return new GroupStatus(admin.describe(group), admin.describeAll(group));
+        return new GroupStatus(admin.describe(group), admin.describeRespondingReplicas(group));
     }
 
     /**
@@ -89,12 +89,12 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
      * removed from all replicas.
      */
     private static void hold(AdminClient admin, Group group, int level) {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 level < Feature.LEVEL_FIRST, "--hold must be a feature level, " + Feature.LEVEL_FIRST + " or more");
         HoldFeaturesRequest request =
                 HoldFeaturesRequest.newBuilder().setLevel(level).build();
         List<ReplicaResult<HoldFeaturesResponse>> results =
-                admin.requestEach(group.replicas(), stub -> stub.holdFeatures(request));
+                admin.requestEachReplica(group.replicas(), stub -> stub.holdFeatures(request));
         List<CommandFailure> failures =
                 results.stream().flatMap(result -> result.failure().stream()).toList();
         for (CommandFailure failure : failures) {
@@ -117,11 +117,11 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 .map(MemberInfo::getReplicaId)
                 .map(id -> ReplicaFeatureLevel.of(id, Optional.ofNullable(byId.get(id)), newest))
                 .toList();
-        ObjectNode body = JsonDocuments.object()
+        ObjectNode body = JsonDocuments.newObject()
                 .put("group", status.getGroupName())
                 .put("level", activeLevel)
                 .put("risesInMillis", status.getFeatureRiseMillis());
-        body.set("replicas", REPLICAS.array(replicas));
+        body.set("replicas", REPLICAS.toJsonArray(replicas));
         OutputFields<Feature> features = new OutputFields<Feature>()
                 .json("name", Feature::jsonName)
                 .column("FEATURE", Feature::label, ColumnLayout.PLAIN.wrapped())
@@ -129,13 +129,13 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
                 .json("on", feature -> feature.level() <= activeLevel)
                 .column("STATE", feature -> feature.level() <= activeLevel ? "on" : "off");
         List<Feature> all = List.of(Feature.values());
-        body.set("features", features.array(all));
+        body.set("features", features.toJsonArray(all));
         String newline = System.lineSeparator();
         connection.show(
                 "Features",
                 body,
                 () -> "broker group " + status.getGroupName() + " is at feature level " + activeLevel
-                        + nextRaiseText(status) + newline + TerminalTable.of(REPLICAS, replicas) + newline
+                        + nextLevelIncreaseText(status) + newline + TerminalTable.of(REPLICAS, replicas) + newline
                         + TerminalTable.of(features, all));
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
@@ -159,7 +159,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
             .column("SUPPORTS", replica -> replica.level == 0 ? "?" : replica.level)
             .columnAndJson("PROBLEM", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());
 
-    private static String nextRaiseText(DescribeReplicaResponse status) {
+    private static String nextLevelIncreaseText(DescribeReplicaResponse status) {
         long millis = status.getFeatureRiseMillis();
         return millis == 0
                 ? ""

@@ -49,7 +49,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
     private static final int REGISTRATION_PORT = 8082;
 
     /** Matches text that needs no quotes in YAML, also inside a list. */
-    private static final Pattern PLAIN_YAML = Pattern.compile("(?i)(?!null$)[a-z0-9/][a-z0-9/_.-]*(:[0-9]+)?");
+    private static final Pattern PLAIN_YAML_SCALAR = Pattern.compile("(?i)(?!null$)[a-z0-9/][a-z0-9/_.-]*(:[0-9]+)?");
 
     @Option(
             names = "--hosts",
@@ -60,7 +60,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
     private String hosts = "";
 
     @Option(names = "--out", required = true, paramLabel = "DIR", description = "Directory to write the files to")
-    private Path out = Path.of("");
+    private Path outputDirectory = Path.of("");
 
     @Option(
             names = "--group",
@@ -92,7 +92,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
 
     @Override
     public void run() {
-        List<HostEntry> brokers = parse("--hosts", hosts);
+        List<HostEntry> brokers = parseHosts("--hosts", hosts);
         validate();
         boolean newCluster = existingNameServers == null;
         List<HostPort> nameServers = existingNameServers == null
@@ -100,26 +100,26 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
                         .map(entry -> new HostPort(entry.host(), REGISTRATION_PORT))
                         .distinct()
                         .toList()
-                : parse("--name-servers", existingNameServers).stream()
+                : parseHosts("--name-servers", existingNameServers).stream()
                         .map(entry -> entry.address(0, REGISTRATION_PORT))
                         .toList();
-        Path brokerFile = out.resolve("broker-" + group + ".yaml");
+        Path brokerFile = outputDirectory.resolve("broker-" + group + ".yaml");
         List<Path> files = newCluster
-                ? List.of(brokerFile, out.resolve(NAMESRV_FILE), out.resolve(SECRET_FILE))
+                ? List.of(brokerFile, outputDirectory.resolve(NAMESRV_FILE), outputDirectory.resolve(SECRET_FILE))
                 : List.of(brokerFile);
-        files.forEach(file -> CommandFailure.usageIf(
+        files.forEach(file -> CommandFailure.throwUsageErrorIf(
                 Files.exists(file, LinkOption.NOFOLLOW_LINKS),
                 file + " already exists and may belong to a running cluster: choose another --out directory"));
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         try {
-            Files.createDirectories(out);
+            Files.createDirectories(outputDirectory);
             Files.writeString(brokerFile, brokerYaml(brokers, nameServers, now), StandardOpenOption.CREATE_NEW);
             if (newCluster) {
-                Files.writeString(out.resolve(NAMESRV_FILE), namesrvYaml(), StandardOpenOption.CREATE_NEW);
-                ClusterSecret.generateFile(out.resolve(SECRET_FILE), new SecureRandom());
+                Files.writeString(outputDirectory.resolve(NAMESRV_FILE), namesrvYaml(), StandardOpenOption.CREATE_NEW);
+                ClusterSecret.generateFile(outputDirectory.resolve(SECRET_FILE), new SecureRandom());
             }
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write to " + out + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot write to " + outputDirectory + ": " + FileErrorText.of(e));
         }
         if (brokers.size() < 3) {
             outputOptions.printNote("argosy: a broker group needs at least three hosts to tolerate the failure of one");
@@ -127,10 +127,10 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
         print(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
     }
 
-    private static List<HostEntry> parse(String option, String text) {
+    private static List<HostEntry> parseHosts(String option, String text) {
         try {
             List<HostEntry> entries = HostEntry.LIST.read(text);
-            CommandFailure.usageIf(entries.isEmpty(), option + " names no host");
+            CommandFailure.throwUsageErrorIf(entries.isEmpty(), option + " names no host");
             return entries;
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("invalid " + option + ": " + e.getMessage());
@@ -139,7 +139,7 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
 
     /** Applies the broker's own checks to the options, before any file is written. */
     private void validate() {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 !configDirectory.isAbsolute() || !dataDirectory.isAbsolute(),
                 "--config-dir and --data-dir must be absolute paths");
         try {
@@ -161,14 +161,14 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
         return String.join(
                 "\n",
                 "# Use this file on every host. 'argosy broker --help' lists all keys.",
-                "group: " + yaml(group),
+                "group: " + toYaml(group),
                 "# To add replicas, append hosts. Never reorder the list.",
-                "hosts: " + yaml(brokers),
+                "hosts: " + toYaml(brokers),
                 "# Empty hosts create the broker group only in the hour after this time. Do not update it.",
                 "bootstrap.at: " + now,
-                "namesrv: " + yaml(nameServers),
-                "dataDir: " + yaml(dataDirectory.resolve("broker-" + group).toString()),
-                "secretFile: " + yaml(configDirectory.resolve(SECRET_FILE).toString()),
+                "namesrv: " + toYaml(nameServers),
+                "dataDir: " + toYaml(dataDirectory.resolve("broker-" + group).toString()),
+                "secretFile: " + toYaml(configDirectory.resolve(SECRET_FILE).toString()),
                 "# Clients on other machines need a user: argosy user create NAME",
                 "client.openTo: this-machine",
                 "client.host: 0.0.0.0",
@@ -182,26 +182,26 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
         return String.join(
                 "\n",
                 "# Use this file on every host. 'argosy namesrv --help' lists all keys.",
-                "secretFile: " + yaml(configDirectory.resolve(SECRET_FILE).toString()),
+                "secretFile: " + toYaml(configDirectory.resolve(SECRET_FILE).toString()),
                 "client.host: 0.0.0.0",
                 "registration.host: 0.0.0.0",
                 "ops.host: 0.0.0.0",
                 "");
     }
 
-    private static String yaml(List<?> values) {
-        return values.stream().map(value -> yaml(value.toString())).collect(Collectors.joining(", ", "[", "]"));
+    private static String toYaml(List<?> values) {
+        return values.stream().map(value -> toYaml(value.toString())).collect(Collectors.joining(", ", "[", "]"));
     }
 
     /** Formats text as a YAML scalar. Text that needs quotes is written as a JSON string, which is valid YAML. */
-    private static String yaml(String text) {
-        return PLAIN_YAML.matcher(text).matches()
+    private static String toYaml(String text) {
+        return PLAIN_YAML_SCALAR.matcher(text).matches()
                 ? text
                 : TextNode.valueOf(text).toString();
     }
 
     private void print(List<Path> files, boolean newCluster, Instant deadline) {
-        ObjectNode body = JsonDocuments.object().put("brokerGroup", group).put("startBefore", deadline.toString());
+        ObjectNode body = JsonDocuments.newObject().put("brokerGroup", group).put("startBefore", deadline.toString());
         ArrayNode names = body.putArray("files");
         files.forEach(file -> names.add(file.toAbsolutePath().toString()));
         outputOptions.showText(

@@ -84,21 +84,21 @@ public final class InspectRaftLogCommand extends ParentCommand {
         private Path file = Path.of("");
 
         @Option(names = "--from", paramLabel = "INDEX", description = "First log index to print (default: all)")
-        private long from;
+        private long fromIndex;
 
         @Option(names = "--to", paramLabel = "INDEX", description = "Last log index to print (default: all)")
-        private long to = Long.MAX_VALUE;
+        private long toIndex = Long.MAX_VALUE;
 
         @Option(names = "--messages", description = "Also print the individual messages of each batch")
-        private boolean messages;
+        private boolean showMessages;
 
-        private boolean corrupt;
+        private boolean corruptionFound;
         private long lastIndex;
 
         @Override
         public Integer call() {
             List<Path> segments = segments();
-            CommandFailure.usageIf(segments.isEmpty(), "there is no segment (*.log) in " + file);
+            CommandFailure.throwUsageErrorIf(segments.isEmpty(), "there is no segment (*.log) in " + file);
             for (Path segment : segments) {
                 try {
                     SegmentDump.read(new FileSystemDisk(), segment.toAbsolutePath(), item -> print(segment, item));
@@ -106,11 +106,11 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     throw CommandFailure.failed("cannot read " + segment + ": " + e.getMessage());
                 }
             }
-            if (lastIndex > 0 && from > lastIndex) {
+            if (lastIndex > 0 && fromIndex > lastIndex) {
                 outputOptions.printNote(
-                        "nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
+                        "nothing to print: the log ends at index " + lastIndex + ", but --from is " + fromIndex);
             }
-            return corrupt ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+            return corruptionFound ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
 
         private List<Path> segments() {
@@ -130,18 +130,18 @@ public final class InspectRaftLogCommand extends ParentCommand {
         }
 
         private void print(Path segment, SegmentDump.DumpItem item) {
-            ObjectNode body = JsonDocuments.object().put("position", item.position());
+            ObjectNode body = JsonDocuments.newObject().put("position", item.position());
             if (item instanceof SegmentDump.FileHeader head) {
                 body.put("item", "segment")
                         .put("file", segment.toString())
                         .put("firstIndex", head.firstIndex())
                         .put("prevTerm", head.prevTerm());
-                emit(body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
+                printItem(body, segment + ": first index " + head.firstIndex() + ", term before " + head.prevTerm());
             } else if (item instanceof SegmentDump.RecordHead) {
                 return; // Not printed: how entries are batched on disk does not matter to the user.
             } else if (item instanceof SegmentDump.Truncation cut) {
                 body.put("item", "truncation").put("fromIndex", cut.fromIndex());
-                emit(
+                printItem(
                         body,
                         positionPrefix(item) + "truncated: entries from " + cut.fromIndex() + " onward are discarded");
             } else if (item instanceof SegmentDump.CorruptData bad) {
@@ -150,27 +150,27 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     throw CommandFailure.usage(
                             segment + " is not a segment file; specify a *.log file of the Raft log, or its directory");
                 }
-                corrupt = true;
+                corruptionFound = true;
                 body.put("item", "damage").put("detail", bad.detail());
-                emit(body, "!!" + positionPrefix(item) + "CORRUPTION: " + bad.detail());
+                printItem(body, "!!" + positionPrefix(item) + "CORRUPTION: " + bad.detail());
             } else if (item instanceof SegmentDump.TrailingData) {
                 body.put("item", "rest");
-                emit(
+                printItem(
                         body,
                         positionPrefix(item)
                                 + "no valid record from here on: a torn write, or old contents of a reused file");
             } else if (item instanceof SegmentDump.IntactEntry found) {
                 LogEntry entry = found.entry();
                 lastIndex = Math.max(lastIndex, entry.index());
-                if (entry.index() >= from && entry.index() <= to) {
-                    entry(body, entry, item);
+                if (entry.index() >= fromIndex && entry.index() <= toIndex) {
+                    printEntry(body, entry, item);
                 }
             } else {
                 throw new AssertionError(item);
             }
         }
 
-        private void entry(ObjectNode body, LogEntry entry, SegmentDump.DumpItem item) {
+        private void printEntry(ObjectNode body, LogEntry entry, SegmentDump.DumpItem item) {
             body.put("item", "entry")
                     .put("index", entry.index())
                     .put("term", entry.term())
@@ -180,11 +180,12 @@ public final class InspectRaftLogCommand extends ParentCommand {
             try {
                 text = describe(body, entry);
             } catch (IllegalArgumentException e) {
-                corrupt = true;
+                corruptionFound = true;
                 body.put("problem", e.getMessage());
                 text = "!! cannot be decoded: " + e.getMessage();
             }
-            emit(body, positionPrefix(item) + entry.index() + "@" + entry.term() + " " + entry.type() + " " + text);
+            printItem(
+                    body, positionPrefix(item) + entry.index() + "@" + entry.term() + " " + entry.type() + " " + text);
         }
 
         private String describe(ObjectNode body, LogEntry entry) {
@@ -204,7 +205,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 case PUBLISH, PUBLISH_COMPACT, HOLD, HOLD_COMPACT -> describePublish(body, MessageEntry.of(entry, 0));
                 case PUBLISH_MULTI -> describePublish(body, MessageEntry.allOf(entry));
                 case CREATE_TOPIC -> {
-                    if (ExtendTopicToBrokerGroup.matches(payload)) {
+                    if (ExtendTopicToBrokerGroup.isEncodedIn(payload)) {
                         ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);
                         body.put("topic", spread.name());
                         yield spread.name() + " " + spread.settings() + " readers="
@@ -220,7 +221,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 case DELETE_TOPIC -> {
                     DeleteTopic topic = DeleteTopic.decode(payload);
                     body.put("topic", topic.name());
-                    yield topic.name() + (topic.untilMillis() == 0 ? "" : " restorable for 24 hours");
+                    yield topic.name() + (topic.restorableUntilMillis() == 0 ? "" : " restorable for 24 hours");
                 }
                 case DELETED_TOPIC, DELETED_GROUP -> {
                     RestoreOrPurgeDeleted after = RestoreOrPurgeDeleted.decode(payload);
@@ -236,7 +237,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
                 case CONSUME -> entry.payloadBytes() + " bytes of consumer offsets";
                 case CONFIGURE -> {
-                    if (SetBrokerGroupStage.matches(payload)) {
+                    if (SetBrokerGroupStage.isEncodedIn(payload)) {
                         String stage =
                                 SetBrokerGroupStage.decode(payload).stage().name();
                         body.put("stage", stage);
@@ -255,12 +256,12 @@ public final class InspectRaftLogCommand extends ParentCommand {
                                 .forEach(place -> places.addObject()
                                         .put("topicId", place.topicId())
                                         .put("queueId", place.queueId())
-                                        .put("messages", place.count()));
-                        body.put("acknowledged", atomicSend.acked().size());
+                                        .put("messages", place.messageCount()));
+                        body.put("acknowledged", atomicSend.ackedMessages().size());
                         yield "atomic send of "
                                 + TextFormatting.count(release.messages().count(), "message") + ", for "
                                 + atomicSend.targets() + ", acknowledging "
-                                + atomicSend.acked().size();
+                                + atomicSend.ackedMessages().size();
                     }
                     if (release.cause().movedMessage().isEmpty()) {
                         yield "due now: " + describePublish(body, release.messages());
@@ -287,7 +288,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     yield "outcomes of " + TextFormatting.count(count, "pending message");
                 }
                 case KEEP -> {
-                    int count = CopyPendingToStore.decode(payload).count();
+                    int count = CopyPendingToStore.decode(payload).messageCount();
                     body.put("messages", count);
                     yield TextFormatting.count(count, "pending message") + " moved to the state store";
                 }
@@ -300,9 +301,9 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
                 case RELEASE_SAVED -> {
                     ReleaseSavedMessages release = ReleaseSavedMessages.decode(payload);
-                    body.put("messages", release.count())
+                    body.put("messages", release.messageCount())
                             .put("queues", release.releases().size());
-                    yield TextFormatting.count(release.count(), "saved message") + " of "
+                    yield TextFormatting.count(release.messageCount(), "saved message") + " of "
                             + TextFormatting.count(release.releases().size(), "queue") + " deleted";
                 }
                 case LOST -> {
@@ -402,19 +403,19 @@ public final class InspectRaftLogCommand extends ParentCommand {
             body.put("topicId", batch.topicId())
                     .put("queueId", batch.queueId())
                     .put("count", batch.count())
-                    .put("producer", Long.toHexString(batch.producer()))
+                    .put("producer", Long.toHexString(batch.producerId()))
                     .put("sequence", batch.sequence())
                     .put("codec", batch.codec().name());
             StringBuilder text = new StringBuilder("topic=" + batch.topicId() + " queue=" + batch.queueId()
-                    + " messages=" + batch.count() + " producer=" + Long.toHexString(batch.producer()) + " sequence="
+                    + " messages=" + batch.count() + " producer=" + Long.toHexString(batch.producerId()) + " sequence="
                     + batch.sequence());
-            if (messages) {
+            if (showMessages) {
                 var list = body.putArray("messages");
                 CompactBatchCursor cursor = batch.cursor();
                 while (cursor.next()) {
                     String id = batch.messageId(cursor.ordinal());
                     list.addObject().put("messageId", id).put("bodyBytes", cursor.bodyLength());
-                    text.append(line(id, cursor.bodyLength()));
+                    text.append(formatMessageLine(id, cursor.bodyLength()));
                 }
             }
             return text.toString();
@@ -424,7 +425,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
             body.put("topicId", batch.topicId()).put("queueId", batch.queueId()).put("count", batch.count());
             StringBuilder text = new StringBuilder(
                     "topic=" + batch.topicId() + " queue=" + batch.queueId() + " messages=" + batch.count());
-            if (messages) {
+            if (showMessages) {
                 var list = body.putArray("messages");
                 ProtoMessageValidator scan = new ProtoMessageValidator();
                 for (int i = 0; i < batch.count(); i++) {
@@ -436,13 +437,13 @@ public final class InspectRaftLogCommand extends ParentCommand {
                             .put("topic", scan.topic())
                             .put("bodyBytes", scan.bodyLength());
                     scan.tag().ifPresent(tag -> message.put("tag", tag));
-                    text.append(line(scan.messageId() + " topic=" + scan.topic(), scan.bodyLength()));
+                    text.append(formatMessageLine(scan.messageId() + " topic=" + scan.topic(), scan.bodyLength()));
                 }
             }
             return text.toString();
         }
 
-        private static String line(String message, int bodyBytes) {
+        private static String formatMessageLine(String message, int bodyBytes) {
             return System.lineSeparator() + "      " + message + " body=" + bodyBytes + " bytes";
         }
 
@@ -450,8 +451,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
             return TextFormatting.format("%12d  ", item.position());
         }
 
-        private void emit(ObjectNode body, String line) {
-            outputOptions.output().item("LogItem", body, () -> line + System.lineSeparator());
+        private void printItem(ObjectNode body, String line) {
+            outputOptions.output().printStreamItem("LogItem", body, () -> line + System.lineSeparator());
         }
     }
 }

@@ -27,7 +27,7 @@ import java.util.Optional;
  */
 record LocalReplica(BrokerConfig config) {
 
-    static LocalReplica read(Path file, Map<String, String> environment) {
+    static LocalReplica fromConfigFile(Path file, Map<String, String> environment) {
         try {
             return new LocalReplica(BrokerConfigFile.read(Optional.of(file), environment));
         } catch (ConfigException e) {
@@ -57,7 +57,7 @@ record LocalReplica(BrokerConfig config) {
 
     /** Returns the status of the running replica, which includes its current replica ID. */
     DescribeReplicaResponse describe(AdminClient admin) {
-        return admin.describeAt(ownAddresses().admin().toString());
+        return admin.describeReplicaAt(ownAddresses().admin().toString());
     }
 
     /** Returns the broker group with the members that the replica reported. */

@@ -38,31 +38,31 @@ final class LogLevelCommand extends SingleReplicaCommand {
             paramLabel = "NAME",
             description = "Component whose log level to change, such as leases or raft (default: all components). If"
                     + " you pass an unknown name, the command lists the valid names")
-    private String part = "";
+    private String component = "";
 
     @Option(
             names = "--for",
             paramLabel = "DURATION",
             defaultValue = "10m",
             description = "How long the new level applies, at most 1d (default: ${DEFAULT-VALUE})")
-    private Duration time = Duration.ZERO;
+    private Duration duration = Duration.ZERO;
 
     @Override
     protected void run(AdminClient admin, Group group) {
         SetLogLevelRequest request = SetLogLevelRequest.newBuilder()
                 .setLevel(level.name())
-                .setPart(part)
-                .setForMillis(time.toMillis())
+                .setPart(component)
+                .setForMillis(duration.toMillis())
                 .build();
         callReplica(admin, group, stub -> stub.setLogLevel(request));
         connection.showText(
                 "LogLevelSet",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("replicaId", id)
                         .put("level", level.name())
-                        .put("part", part)
-                        .put("forMillis", time.toMillis()),
-                "replica " + id + " logs " + (part.isEmpty() ? "" : part + " ") + "at level " + level + " for "
-                        + Durations.format(time));
+                        .put("part", component)
+                        .put("forMillis", duration.toMillis()),
+                "replica " + id + " logs " + (component.isEmpty() ? "" : component + " ") + "at level " + level
+                        + " for " + Durations.format(duration));
     }
 }

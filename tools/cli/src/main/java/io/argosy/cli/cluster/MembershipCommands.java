@@ -42,7 +42,7 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            replica.addTo(admin, group, id);
+            replica.addReplicaTo(admin, group, id);
             printResult("ReplicaAdded", "replica " + id + " is a learner now; next: argosy raft promote");
         }
     }
@@ -57,11 +57,11 @@ final class MembershipCommands {
                 paramLabel = "DURATION",
                 defaultValue = "0s",
                 description = "Maximum time to wait for the replica to catch up (default: ${DEFAULT-VALUE})")
-        private Duration wait = Duration.ZERO;
+        private Duration waitTimeout = Duration.ZERO;
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            MembershipOperations.promote(admin, group, id, wait, System::nanoTime, connection::printNote);
+            MembershipOperations.promote(admin, group, id, waitTimeout, System::nanoTime, connection::printNote);
             printResult("ReplicaPromoted", "replica " + id + " is a voter now");
         }
     }
@@ -106,11 +106,11 @@ final class MembershipCommands {
                 paramLabel = "DURATION",
                 defaultValue = "10m",
                 description = "Maximum time to wait for the replica to catch up (default: ${DEFAULT-VALUE})")
-        private Duration wait = Duration.ZERO;
+        private Duration waitTimeout = Duration.ZERO;
 
         @Override
         protected void validateArgs() {
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     id == newId, "replica " + id + " cannot replace itself: set --with to an ID that was never used");
         }
 
@@ -125,16 +125,16 @@ final class MembershipCommands {
                         + " replacement or to reduce the number of voters, run 'argosy raft remove --replica " + id
                         + "'");
             }
-            if (member.isPresent() && !member.get().getPeerAddress().equals(replica.peer())) {
+            if (member.isPresent() && !member.get().getPeerAddress().equals(replica.peerAddress())) {
                 throw CommandFailure.rejected("replica ID " + newId
-                        + " is already used by a member at an address other than " + replica.peer()
+                        + " is already used by a member at an address other than " + replica.peerAddress()
                         + ". Choose an ID that was never used, or remove replica " + id + " with 'argosy raft remove'");
             }
             if (member.isEmpty()) {
-                replica.addTo(admin, group, newId);
+                replica.addReplicaTo(admin, group, newId);
                 connection.printNote("replica " + newId + " is a learner and is catching up");
             }
-            MembershipOperations.promote(admin, group, newId, wait, System::nanoTime, connection::printNote);
+            MembershipOperations.promote(admin, group, newId, waitTimeout, System::nanoTime, connection::printNote);
             connection.printNote("replica " + newId + " is a voter");
             MembershipOperations.remove(admin, group, id);
             printResult("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
@@ -189,7 +189,7 @@ final class MembershipCommands {
             FlushMode asked = mode == Mode.fsync ? FlushMode.FLUSH_MODE_FSYNC : FlushMode.FLUSH_MODE_ASYNC;
             MembershipOperations.setFlushMode(admin, group, asked);
             connection.showText(
-                    "FlushChanged", JsonDocuments.object().put("flush", mode.name()), "flush mode is now " + mode);
+                    "FlushChanged", JsonDocuments.newObject().put("flush", mode.name()), "flush mode is now " + mode);
         }
     }
 
@@ -207,11 +207,11 @@ final class MembershipCommands {
                 paramLabel = "N",
                 converter = ReplicaIdConverter.class,
                 description = "ID of the new leader (default: the most suitable replica)")
-        private int to;
+        private int targetId;
 
         @Override
         protected ClusterChange change() {
-            return new TransferLeadership(to);
+            return new TransferLeadership(targetId);
         }
     }
 }

@@ -68,19 +68,19 @@ public final class RaftCommand extends ParentCommand {
         public void run() {
             connection.setDefaultTimeout(DEFAULT_TIMEOUT);
             try (AdminClient admin = connection.admin()) {
-                ByteString before =
-                        admin.withRetries(() -> admin.describeAt(address)).getGroupUuid();
-                BootstrapResponse response = admin.withRetries(() -> create(admin));
+                ByteString before = admin.withRetries(() -> admin.describeReplicaAt(address))
+                        .getGroupUuid();
+                BootstrapResponse response = admin.withRetries(() -> bootstrapGroup(admin));
                 String uuid = HexFormat.of().formatHex(response.getGroupUuid().toByteArray());
                 boolean existed = before.equals(response.getGroupUuid());
                 connection.showText(
                         "GroupCreated",
-                        JsonDocuments.object().put("groupUuid", uuid).put("existed", existed),
+                        JsonDocuments.newObject().put("groupUuid", uuid).put("existed", existed),
                         (existed ? "group exists already: " : "created group ") + uuid);
             }
         }
 
-        private BootstrapResponse create(AdminClient admin) {
+        private BootstrapResponse bootstrapGroup(AdminClient admin) {
             try {
                 return admin.requestAt(address, stub -> stub.bootstrap(BootstrapRequest.getDefaultInstance()));
             } catch (CommandFailure e) {

@@ -64,16 +64,17 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                             .filter(peer -> peer.getDiskSlow() && !peer.getSilent())
                             .isPresent())
                     .toList();
-            Stream<DescribeReplicaResponse> own = admin.requestEach(unwilling, AdminClient::describeReplica).stream()
-                    .flatMap(result -> result.response().stream());
+            Stream<DescribeReplicaResponse> own =
+                    admin.requestEachReplica(unwilling, AdminClient::describeReplica).stream()
+                            .flatMap(result -> result.response().stream());
             return new GroupStatus(status, "", drained(Stream.concat(Stream.of(status), own)));
         }
-        List<DescribeReplicaResponse> responses = admin.describeAll(group);
+        List<DescribeReplicaResponse> responses = admin.describeRespondingReplicas(group);
         DescribeReplicaResponse best =
                 NoLeaderDiagnosis.mostReliableStatus(responses).orElse(status);
         return new GroupStatus(
                 best,
-                NoLeaderDiagnosis.isLeader(best) ? "" : NoLeaderDiagnosis.problem(best, responses),
+                NoLeaderDiagnosis.isLeader(best) ? "" : NoLeaderDiagnosis.explainMissingLeader(best, responses),
                 drained(responses.stream()));
     }
 
@@ -88,8 +89,8 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     private record MemberRow(
             MemberInfo member, DescribeReplicaResponse status, Optional<PeerProgress> peer, boolean drained) {
 
-        String state() {
-            Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.state(
+        String stateText() {
+            Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.stateText(
                     drained ? known.toBuilder().setDiskSlow(false).build() : known);
             String state = isRespondingReplica() ? "HERE" : progressValue(ofPeer, "?");
             return state + (drained ? ", drained" : "");
@@ -128,17 +129,17 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    private static final ColumnLayout UNKNOWN_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
+    private static final ColumnLayout UNKNOWN_PLACEHOLDER_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
 
     private static final OutputFields<MemberRow> MEMBERS = new OutputFields<MemberRow>()
             .columnAndJson("REPLICA", "replicaId", row -> row.member.getReplicaId(), ColumnLayout.NAME)
             .columnAndJson("ROLE", "role", MemberRow::role)
             .columnAndJson("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.dropOrder(1))
             .json("matchIndex", row -> row.matchIndex().orElse(0L))
-            .column("MATCH", MemberRow::matchIndex, UNKNOWN_LAYOUT.dropOrder(2))
+            .column("MATCH", MemberRow::matchIndex, UNKNOWN_PLACEHOLDER_LAYOUT.dropOrder(2))
             .json("lagEntries", row -> row.lag().orElse(-1L))
-            .column("LAG", MemberRow::lag, UNKNOWN_LAYOUT)
-            .columnAndJson("STATE", "state", MemberRow::state, ColumnLayout.PLAIN.wrapped())
+            .column("LAG", MemberRow::lag, UNKNOWN_PLACEHOLDER_LAYOUT)
+            .columnAndJson("STATE", "state", MemberRow::stateText, ColumnLayout.PLAIN.wrapped())
             .json(
                     "caughtUp",
                     row -> row.isRespondingReplica()
@@ -164,7 +165,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                         ObservedReplica.progress(status, member.getReplicaId()),
                         drainedIds.contains(member.getReplicaId())))
                 .toList();
-        ObjectNode body = JsonDocuments.object()
+        ObjectNode body = JsonDocuments.newObject()
                 .put("group", status.getGroupName())
                 .put("seenBy", status.getReplicaId())
                 .put("leaderId", status.getLeaderId())
@@ -174,7 +175,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                 .put("handingOverTo", status.getHandingOverTo())
                 .put("flush", flushModeText(status))
                 .put("problem", problem);
-        body.set("members", MEMBERS.array(members));
+        body.set("members", MEMBERS.toJsonArray(members));
         status.getRetiredIdsList().forEach(body.putArray("retiredIds")::add);
         connection.show("RaftStatus", body, () -> {
             String newline = System.lineSeparator();
@@ -202,7 +203,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         };
     }
 
-    static String state(PeerProgress peer) {
+    static String stateText(PeerProgress peer) {
         String silent = peer.getSilent() ? ", " + unresponsiveText(peer) : "";
         if (!peer.getReachable()) {
             return "UNREACHABLE" + silent;

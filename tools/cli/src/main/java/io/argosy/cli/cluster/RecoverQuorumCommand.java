@@ -75,7 +75,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
             paramLabel = "ID",
             description = "ID of the surviving replica whose log is kept (default: the replica with the most"
                     + " up-to-date log)")
-    private @Nullable Integer from;
+    private @Nullable Integer sourceReplicaId;
 
     @Option(names = "--execute", description = "Apply the recovery plan. Without this option, nothing is changed")
     private boolean execute;
@@ -122,7 +122,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         }
         try {
             String owner = Files.getOwner(identity).getName();
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     !owner.equals(ROOT_USER),
                     "the data in " + directory + " belongs to user " + owner
                             + ", who could not write the files that root"
@@ -138,15 +138,15 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         Map<ReplicaId, String> lost = new LinkedHashMap<>();
         deadReplicas.forEach((id, address) -> lost.put(new ReplicaId(id), address));
         PlanResult planResult =
-                loss.plan(lost.keySet(), Optional.ofNullable(from).map(ReplicaId::new));
+                loss.plan(lost.keySet(), Optional.ofNullable(sourceReplicaId).map(ReplicaId::new));
         if (planResult instanceof PlanResult.Rejected rejected) {
-            print(survivors, Optional.empty(), false);
+            printPlan(survivors, Optional.empty(), false);
             throw CommandFailure.rejected(rejected.reason());
         }
         PlanResult.RecoveryPlan plan = (PlanResult.RecoveryPlan) planResult;
         lost.forEach(RecoverQuorumCommand::requireUnreachable);
         if (!execute) {
-            print(survivors, Optional.of(plan), false);
+            printPlan(survivors, Optional.of(plan), false);
             outputOptions.printNote(
                     "Nothing was changed. To apply this plan, run the same command with --execute --group "
                             + plan.source().groupName());
@@ -159,7 +159,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         boolean usesHostList =
                 new ReplicaIdFile(new FileSystemDisk(), plan.source().directory()).exists();
         loss.execute(plan);
-        print(survivors, Optional.of(plan), true);
+        printPlan(survivors, Optional.of(plan), true);
         outputOptions.printNote("Start the survivors now. "
                 + (usesHostList
                         ? "Then start the other hosts with empty data directories; they join automatically"
@@ -204,8 +204,8 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         }
     }
 
-    private void print(List<SurvivingReplica> survivors, Optional<PlanResult.RecoveryPlan> plan, boolean done) {
-        ObjectNode body = JsonDocuments.object().put("executed", done);
+    private void printPlan(List<SurvivingReplica> survivors, Optional<PlanResult.RecoveryPlan> plan, boolean done) {
+        ObjectNode body = JsonDocuments.newObject().put("executed", done);
         ArrayNode items = body.putArray("survivors");
         StringBuilder text = new StringBuilder();
         for (SurvivingReplica survivor : survivors) {
@@ -240,8 +240,8 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                     done ? "The broker group continues with" : "The broker group would continue with",
                     p.source().id(),
                     p.source().lastIndex() + 1,
-                    names(p.membership().voters()),
-                    names(p.membership().learners()),
+                    formatMembers(p.membership().voters()),
+                    formatMembers(p.membership().learners()),
                     p.term(),
                     p.recoveryEpoch()));
             text.append(TextFormatting.format(
@@ -251,7 +251,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         outputOptions.show("Recovery", body, text::toString);
     }
 
-    private static String names(List<RaftMember> members) {
+    private static String formatMembers(List<RaftMember> members) {
         return members.isEmpty()
                 ? "none"
                 : members.stream().map(member -> member.id().toString()).collect(Collectors.joining(", "));

@@ -40,12 +40,12 @@ final class ReloadConfigCommand extends SingleReplicaCommand {
     protected void run(AdminClient admin, Group group) {
         ReloadResponse response = reload(admin, group, false);
         if (!response.getWouldDelete().isEmpty()) {
-            confirmation.requireConfirmed(connection.cluster(), response::getWouldDelete);
+            confirmation.requireConfirmed(connection.clusterLabel(), response::getWouldDelete);
             response = reload(admin, group, true);
         }
-        ObjectNode body = JsonDocuments.object().put("replicaId", id);
-        body.set("keys", KEYS.array(response.getKeysList()));
-        connection.showText("Reloaded", body, "replica " + id + ": " + summary(response.getKeysList()));
+        ObjectNode body = JsonDocuments.newObject().put("replicaId", id);
+        body.set("keys", KEYS.toJsonArray(response.getKeysList()));
+        connection.showText("Reloaded", body, "replica " + id + ": " + summarizeKeys(response.getKeysList()));
     }
 
     private ReloadResponse reload(AdminClient admin, Group group, boolean mayDelete) {
@@ -56,7 +56,7 @@ final class ReloadConfigCommand extends SingleReplicaCommand {
                         ReloadRequest.newBuilder().setMayDelete(mayDelete).build()));
     }
 
-    static String summary(List<ReloadedKey> keys) {
+    static String summarizeKeys(List<ReloadedKey> keys) {
         return keys.isEmpty()
                 ? "the configuration is unchanged"
                 : keys.stream()

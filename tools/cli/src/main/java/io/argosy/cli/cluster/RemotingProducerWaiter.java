@@ -24,10 +24,10 @@ record RemotingProducerWaiter(
     private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(3);
 
     /** The time for all servers to learn the new routes. */
-    private static final Duration ROUTE_PROPAGATION = Duration.ofSeconds(2);
+    private static final Duration ROUTE_PROPAGATION_DELAY = Duration.ofSeconds(2);
 
     /** A producer's refresh may fail once, for example at a name server that is restarting. */
-    private static final int REFRESHES_MAX = 2;
+    private static final int ROUTE_REFRESHES_MAX = 2;
 
     /**
      * Waits if necessary, and returns whether it did.
@@ -35,7 +35,7 @@ record RemotingProducerWaiter(
      * @param refresh the producers' interval between route refreshes; zero skips the wait
      * @throws CommandFailure if producers keep sending to the replica
      */
-    boolean await(int id, Duration refresh) {
+    boolean awaitProducersRerouted(int id, Duration refresh) {
         if (refresh.isZero()) {
             return false;
         }
@@ -48,11 +48,11 @@ record RemotingProducerWaiter(
         if (all.stream().noneMatch(response -> response.getRemotingProducers().getConnected())) {
             return false;
         }
-        Duration pause = refresh.plus(ROUTE_PROPAGATION).plus(IDLE_THRESHOLD);
+        Duration pause = refresh.plus(ROUTE_PROPAGATION_DELAY).plus(IDLE_THRESHOLD);
         int refreshes = 0;
         do {
-            CommandFailure.rejectIf(
-                    refreshes++ == REFRESHES_MAX,
+            CommandFailure.rejectIfPresent(
+                    refreshes++ == ROUTE_REFRESHES_MAX,
                     "do not stop replica " + id + ": it is drained, but remoting producers still send to it."
                             + " Pass their pollNameServerInterval to --route-refresh, or pass 0s to accept that their"
                             + " ordered sends fail");

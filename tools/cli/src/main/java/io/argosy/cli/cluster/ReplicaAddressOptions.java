@@ -17,44 +17,45 @@ final class ReplicaAddressOptions {
             paramLabel = "HOST:PORT",
             description = "Address of the new replica's peer (Raft replication) port. That port is normally the"
                     + " replica's client port plus 1")
-    private String peer = "";
+    private String peerAddress = "";
 
     @Option(
             names = "--client",
             paramLabel = "HOST:PORT",
             description = "Client address of the new replica (default: the peer port minus 1)")
-    private @Nullable String client;
+    private @Nullable String clientAddress;
 
     @Option(
             names = "--admin",
             paramLabel = "HOST:PORT",
             description = "Admin address of the new replica (default: the peer port plus 1)")
-    private @Nullable String admin;
+    private @Nullable String adminAddress;
 
-    String peer() {
+    String peerAddress() {
         return withPortOffset(0);
     }
 
     /** Derives a default client or admin address by adding {@code ports} to the port of {@code --peer}. */
     String withPortOffset(int ports) {
-        int colon = peer.lastIndexOf(':');
+        int colon = peerAddress.lastIndexOf(':');
         try {
             if (colon > 0) {
-                return peer.substring(0, colon) + ":" + (Integer.parseInt(peer.substring(colon + 1)) + ports);
+                return peerAddress.substring(0, colon) + ":"
+                        + (Integer.parseInt(peerAddress.substring(colon + 1)) + ports);
             }
         } catch (NumberFormatException e) {
             // Reported by the exception below.
         }
-        throw CommandFailure.usage("'" + peer + "' is not a valid address; use HOST:PORT");
+        throw CommandFailure.usage("'" + peerAddress + "' is not a valid address; use HOST:PORT");
     }
 
     /** Adds this replica to the broker group as a learner. */
-    void addTo(AdminClient cluster, Group group, int id) {
+    void addReplicaTo(AdminClient cluster, Group group, int id) {
         var learner = AddLearner.newBuilder()
                 .setReplicaId(id)
-                .setPeerAddress(peer())
-                .setClientAddress(client == null ? withPortOffset(-1) : client)
-                .setAdminAddress(admin == null ? withPortOffset(1) : admin);
-        MembershipOperations.add(cluster, group, learner.build(), admin != null, () -> withPortOffset(-1));
+                .setPeerAddress(peerAddress())
+                .setClientAddress(clientAddress == null ? withPortOffset(-1) : clientAddress)
+                .setAdminAddress(adminAddress == null ? withPortOffset(1) : adminAddress);
+        MembershipOperations.add(cluster, group, learner.build(), adminAddress != null, () -> withPortOffset(-1));
     }
 }

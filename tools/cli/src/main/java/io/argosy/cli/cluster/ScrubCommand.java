@@ -57,7 +57,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
             paramLabel = "DURATION",
             defaultValue = "60s",
             description = "Maximum time to wait for repairs after the scan (default: ${DEFAULT-VALUE})")
-    private Duration wait = Duration.ZERO;
+    private Duration waitTimeout = Duration.ZERO;
 
     /**
      * A scrub (a checksum verification of all stored data) that was started on one replica.
@@ -75,11 +75,11 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> all = fanOut.groups(admin);
-        List<Group> groups = id == 0 ? all : List.of(AdminClient.requireSingle(all));
+        List<Group> groups = id == 0 ? all : List.of(AdminClient.requireSingleGroup(all));
         for (GroupResult<ScrubResults> part :
-                fanOut.query(admin, groups, group -> scrub(admin, group, label(group, groups)))) {
+                fanOut.query(admin, groups, group -> scrub(admin, group, groupLabel(group, groups)))) {
             ScrubResults found = part.response();
-            show(part.group(), label(part.group(), groups), found.responses, found.failures);
+            show(part.group(), groupLabel(part.group(), groups), found.responses, found.failures);
             if (!found.failures.isEmpty() || found.responses.values().stream().anyMatch(s -> s.getOpenCount() > 0)) {
                 fanOut.markPartial();
             }
@@ -87,7 +87,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     }
 
     /** Returns the prefix of a replica ID, such as "replica g1/". Omits the broker group if it is the only one. */
-    private static String label(Group group, List<Group> groups) {
+    private static String groupLabel(Group group, List<Group> groups) {
         return groups.size() == 1 ? "replica " : "replica " + group.name() + "/";
     }
 
@@ -98,7 +98,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
         List<Replica> selected = group.replicas().stream()
                 .filter(replica -> id == 0 || replica.replicaId() == id)
                 .toList();
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 selected.isEmpty(),
                 "broker group " + group.name() + " has no replica " + id + ": 'argosy raft status' lists its replicas");
         Map<Integer, String> failures = new TreeMap<>();
@@ -113,9 +113,9 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                 failures.put(replica, String.valueOf(e.getMessage()));
             }
         }
-        Map<Integer, ScrubResponse> responses = await(admin, label, asked, failures);
+        Map<Integer, ScrubResponse> responses = awaitScrubs(admin, label, asked, failures);
         if (!failures.isEmpty()) {
-            List<DescribeReplicaResponse> others = admin.describeAll(group);
+            List<DescribeReplicaResponse> others = admin.describeRespondingReplicas(group);
             failures.replaceAll((replica, problem) -> ClusterHealth.stopReason(replica, others)
                     .map(stopped -> "it shut itself down, exit code " + stopped.getExitCode() + ": "
                             + stopped.getReason() + ". Start it again")
@@ -129,7 +129,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
         if (mebibytesPerSecond == null) {
             return 0;
         }
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 mebibytesPerSecond <= 0 || mebibytesPerSecond > Long.MAX_VALUE >> 20, "--rate must be positive");
         return mebibytesPerSecond << 20;
     }
@@ -147,7 +147,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
      * Polls the replicas until all have finished verifying their data. If a replica found corruption, also waits for
      * the repair, for at most {@code --wait}.
      */
-    private Map<Integer, ScrubResponse> await(
+    private Map<Integer, ScrubResponse> awaitScrubs(
             AdminClient admin, String label, Map<Integer, StartedScrub> asked, Map<Integer, String> failures) {
         Map<Integer, ScrubResponse> responses = new TreeMap<>();
         Map<Integer, Long> readNanos = new TreeMap<>();
@@ -169,7 +169,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                     }
                     waiting |= !read
                             || (now.getOpenCount() > 0
-                                    && System.nanoTime() - readNanos.getOrDefault(replica, 0L) < wait.toNanos());
+                                    && System.nanoTime() - readNanos.getOrDefault(replica, 0L) < waitTimeout.toNanos());
                 } catch (CommandFailure e) {
                     failures.put(replica, String.valueOf(e.getMessage()));
                 }
@@ -179,20 +179,20 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
             }
             if (System.nanoTime() - nextLineNanos >= 0) {
                 nextLineNanos = System.nanoTime() + REPORT_INTERVAL_NANOS;
-                responses.forEach((replica, now) -> connection.printNote(progress(label + replica, now)));
+                responses.forEach((replica, now) -> connection.printNote(formatProgress(label + replica, now)));
             }
             Sleeper.sleep(POLL_INTERVAL);
         }
     }
 
-    private static String progress(String replica, ScrubResponse now) {
+    private static String formatProgress(String replica, ScrubResponse now) {
         return TextFormatting.format(
                 "%s: %,d of %,d bytes read, %d damaged, %d repaired",
                 replica, now.getDoneBytes(), now.getTotalBytes(), now.getDamaged(), now.getRepaired());
     }
 
     private void show(Group group, String label, Map<Integer, ScrubResponse> responses, Map<Integer, String> failures) {
-        var body = JsonDocuments.object().put("group", group.name());
+        var body = JsonDocuments.newObject().put("group", group.name());
         var list = body.putArray("replicas");
         StringBuilder text = new StringBuilder();
         responses.forEach((replica, now) -> {
@@ -204,7 +204,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                     .put("problem", failures.getOrDefault(replica, ""));
             var open = node.putArray("open");
             now.getOpenList().forEach(open::add);
-            text.append(progress(label + replica, now))
+            text.append(formatProgress(label + replica, now))
                     .append(" since it started")
                     .append(System.lineSeparator());
             now.getOpenList()

@@ -43,11 +43,11 @@ abstract class SingleReplicaCommand extends SingleBrokerGroupCommand {
     static <T extends Message> T callReplica(
             AdminClient admin, Group group, int id, Function<AdminBlockingStub, T> call) {
         AdminClient.ReplicaResult<T> result =
-                admin.requestEach(List.of(replica(group, id)), call).get(0);
+                admin.requestEachReplica(List.of(replica(group, id)), call).get(0);
         return result.response().orElseThrow(() -> result.failure().orElseThrow());
     }
 
     final void printResult(String kind, String summary) {
-        connection.showText(kind, JsonDocuments.object().put("replicaId", id), summary);
+        connection.showText(kind, JsonDocuments.newObject().put("replicaId", id), summary);
     }
 }

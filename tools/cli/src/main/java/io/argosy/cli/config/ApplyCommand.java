@@ -55,7 +55,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
     @Option(
             names = "--check",
             description = "Show the differences without changing anything, and exit with code 5 if there are any")
-    private boolean check;
+    private boolean checkOnly;
 
     @Option(
             names = "--prune",
@@ -79,10 +79,10 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
     public Integer call() {
         DesiredConfig desired =
                 ConfigFileParser.parse(files.stream().map(ConfigFile::read).toList(), prune);
-        boolean executes = !dryRun && !check;
+        boolean executes = !dryRun && !checkOnly;
         if (prune && executes) {
             confirmation.requireConfirmed(
-                    connection.cluster(),
+                    connection.clusterLabel(),
                     () -> "--prune removes the resources that the files do not list; --dry-run shows which ones");
         }
         try (AdminClient admin = connection.admin()) {
@@ -90,9 +90,9 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             ClusterState cluster = new ClusterState(admin, fanOut);
             ChangeRunner runner = new ChangeRunner(admin, this::printNoteOnce);
             var caller = new DescribeCurrentUser().run(admin, fanOut).caller();
-            Plan plan = new Plan(desired, cluster, new Plan.Options(prune, check, force), caller);
+            Plan plan = new Plan(desired, cluster, new Plan.Options(prune, checkOnly, force), caller);
             addSteps(plan, cluster, runner);
-            List<Plan.Step> steps = check ? plan.steps() : new StepScheduler(cluster, runner, plan).schedule();
+            List<Plan.Step> steps = checkOnly ? plan.steps() : new StepScheduler(cluster, runner, plan).schedule();
             List<Change> changes =
                     steps.stream().flatMap(step -> step.changes().stream()).toList();
             if (executes) {
@@ -100,8 +100,8 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             } else {
                 changes.forEach(this::print);
             }
-            report(plan, changes, executes ? changes.size() : 0);
-            boolean differs = !plan.kept().isEmpty() || (check && !changes.isEmpty());
+            printReport(plan, changes, executes ? changes.size() : 0);
+            boolean differs = !plan.kept().isEmpty() || (checkOnly && !changes.isEmpty());
             return differs ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
     }
@@ -143,7 +143,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
             } catch (RuntimeException e) {
                 CommandFailure failure = CommandFailure.from(e, connection.config());
                 if (!connection.output().isTable()) {
-                    report(plan, changes, applied);
+                    printReport(plan, changes, applied);
                 }
                 throw new CommandFailure(
                         applied == 0 ? failure.exitCode() : CliExitCodes.PARTIAL,
@@ -164,13 +164,13 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
     }
 
     /** Prints the final report. Only the first {@code applied} changes were made. */
-    private void report(Plan plan, List<Change> changes, int applied) {
-        ObjectNode body = JsonDocuments.object();
+    private void printReport(Plan plan, List<Change> changes, int applied) {
+        ObjectNode body = JsonDocuments.newObject();
         ArrayNode items = body.putArray("changes");
         for (int i = 0; i < changes.size(); i++) {
             items.add(changes.get(i).json().put("applied", i < applied));
         }
-        ArrayNode kept = body.put("unlisted", plan.unlistedCount()).putArray("kept");
+        ArrayNode kept = body.put("unlisted", plan.unlistedResourceCount()).putArray("kept");
         for (Plan.KeptResource resource : plan.kept()) {
             kept.addObject()
                     .put("resource", resource.section().resourceLabel())
@@ -182,9 +182,9 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         String summary = changes.isEmpty()
                 ? "no changes"
                 : TextFormatting.count(changes.size(), "change") + (applied > 0 ? " applied" : " to apply");
-        String unlisted = plan.unlistedCount() == 0
+        String unlisted = plan.unlistedResourceCount() == 0
                 ? ""
-                : "; " + TextFormatting.count(plan.unlistedCount(), "unlisted resource") + " left unchanged";
+                : "; " + TextFormatting.count(plan.unlistedResourceCount(), "unlisted resource") + " left unchanged";
         connection.showText(JSON_KIND, body, summary + unlisted);
     }
 }

@@ -27,21 +27,21 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
     }
 
     /** The old and the new value of one setting. The old value is empty if the setting is unset. */
-    record Difference(String setting, Optional<JsonNode> from, JsonNode to) {
+    record Difference(String setting, Optional<JsonNode> oldValue, JsonNode newValue) {
 
         private String text(Action action) {
             if (action == Action.CREATE) {
-                return setting + " " + text(to);
+                return setting + " " + text(newValue);
             }
-            if (setting.startsWith("permissions") && from.isPresent()) {
+            if (setting.startsWith("permissions") && oldValue.isPresent()) {
                 // A user's permission list can be long, so show only the added and removed permissions instead of the
                 // old and new lists.
                 return Stream.concat(
-                                missingItems(to, from.get()).map(item -> "grant " + item),
-                                missingItems(from.get(), to).map(item -> "revoke " + item))
+                                missingItems(newValue, oldValue.get()).map(item -> "grant " + item),
+                                missingItems(oldValue.get(), newValue).map(item -> "revoke " + item))
                         .collect(Collectors.joining(", ", setting + " [", "]"));
             }
-            return setting + " " + from.map(Difference::text).orElse("unset") + " -> " + text(to);
+            return setting + " " + oldValue.map(Difference::text).orElse("unset") + " -> " + text(newValue);
         }
 
         private static String text(JsonNode value) {
@@ -72,7 +72,7 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
     }
 
     ObjectNode json() {
-        ObjectNode json = JsonDocuments.object()
+        ObjectNode json = JsonDocuments.newObject()
                 .put("action", action.name().toLowerCase(Locale.ROOT))
                 .put("resource", section.resourceLabel())
                 .put("name", name);
@@ -81,8 +81,8 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
             ObjectNode setting = settings.addObject().put("name", difference.setting);
             setting.set(
                     "from",
-                    difference.from.filter(any -> action == Action.ALTER).orElse(null));
-            setting.set("to", difference.to);
+                    difference.oldValue.filter(any -> action == Action.ALTER).orElse(null));
+            setting.set("to", difference.newValue);
         }
         return json;
     }

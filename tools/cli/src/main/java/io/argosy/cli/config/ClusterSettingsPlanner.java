@@ -3,7 +3,7 @@ package io.argosy.cli.config;
 import static io.argosy.cli.config.ConfigSchema.CLUSTER;
 import static io.argosy.cli.config.ConfigSchema.DISABLED;
 import static io.argosy.cli.config.ConfigSchema.NAMESPACES;
-import static io.argosy.cli.config.ConfigSchema.SECRET_FROM;
+import static io.argosy.cli.config.ConfigSchema.SECRET_SOURCE;
 import static io.argosy.cli.config.ConfigSchema.USERS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -77,11 +77,11 @@ final class ClusterSettingsPlanner {
         if (changes.isEmpty()) {
             return;
         }
-        ClusterSettings after = edit(oldSettings.toBuilder()).build();
+        ClusterSettings after = applyDesiredSettings(oldSettings.toBuilder()).build();
         if (!plan.options().checkOnly()) {
             validate(after);
         }
-        plan.addSettings(changes, after, this::execute);
+        plan.addClusterSettingsStep(changes, after, this::execute);
     }
 
     private void planNamespaces(ClusterSettings.Builder current) {
@@ -90,10 +90,10 @@ final class ClusterSettingsPlanner {
             NamespaceEntry entry = new NamespaceEntry(current, name);
             plan.planChange(NAMESPACES, desired, exists, entry, desired.changedValues(entry))
                     .ifPresent(changes::add);
-            if (!exists && protectsClients()) {
+            if (!exists && shouldCheckClientImpact()) {
                 plan.findClientUsing(client ->
                                 client.getNamespace().equals(name) && !NamespaceCommand.usesQualifiedNames(client))
-                        .ifPresent(use -> plan.reject(desired.location() + ": namespace " + name + ": " + use
+                        .ifPresent(use -> plan.addProblem(desired.location() + ": namespace " + name + ": " + use
                                 + ". That client would switch to other topics, and its unread messages would stay in"
                                 + " the old topics. Stop the clients of the namespace, or add --force"));
             }
@@ -113,7 +113,7 @@ final class ClusterSettingsPlanner {
             boolean hasSecret = entry.user().getSecretsCount() > 0;
             var changed = new ArrayList<>(desired.changedValues(entry));
             if (hasSecret) {
-                desired.get(SECRET_FROM).ifPresent(changed::remove);
+                desired.get(SECRET_SOURCE).ifPresent(changed::remove);
             }
             plan.planChange(USERS, desired, users.containsKey(name), entry, changed)
                     .ifPresent(changes::add);
@@ -143,7 +143,7 @@ final class ClusterSettingsPlanner {
      */
     private void planSecret(Resource<UserEntry, UserEntry> desired, User.Builder user, boolean exists) {
         String name = desired.name();
-        var from = desired.get(SECRET_FROM);
+        var from = desired.get(SECRET_SOURCE);
         if (from.isEmpty()) {
             if (!exists) {
                 connection.printNote("note: the new user " + name
@@ -151,14 +151,14 @@ final class ClusterSettingsPlanner {
             }
             return;
         }
-        String subject = from.get().location() + ": user " + name + ": " + SECRET_FROM.name() + ": ";
+        String subject = from.get().location() + ": user " + name + ": " + SECRET_SOURCE.name() + ": ";
         try {
             Path file = desired.directory().resolve(from.get().value());
             String secret = UserSecretFile.read(file);
             if (user.getSecretsCount() > 0) {
                 warnIfSecretDiffers(user, secret, file);
             } else if (secret.isEmpty()) {
-                plan.reject(subject + file + " is empty");
+                plan.addProblem(subject + file + " is empty");
             } else {
                 UserCommand.weakSecretWarning(secret)
                         .ifPresent(warning -> connection.printNote(warning + " (user " + name + ")"));
@@ -168,7 +168,7 @@ final class ClusterSettingsPlanner {
             // An unreadable secret file is an error only if the user has no secret yet. Once the secret is stored in
             // the cluster, 'argosy apply' must also work without the file.
             if (user.getSecretsCount() == 0) {
-                plan.reject(subject + "cannot read " + from.get().value() + ": "
+                plan.addProblem(subject + "cannot read " + from.get().value() + ": "
                         + (e instanceof IOException failure ? FileErrorText.of(failure) : e.getMessage()));
             }
         }
@@ -191,7 +191,7 @@ final class ClusterSettingsPlanner {
     }
 
     private void validate(ClusterSettings after) {
-        ClusterSettingsValidator.problem(after).ifPresent(plan::reject);
+        ClusterSettingsValidator.validationError(after).ifPresent(plan::addProblem);
         if (ClusterSettingsValidator.addsTenantLimits(oldSettings, after)) {
             plan.requireFeatureLevel(
                     "a user's topics, groups or remoting-admin setting", Feature.TENANT_LIMITS.level());
@@ -202,10 +202,10 @@ final class ClusterSettingsPlanner {
         if (after.getUsersList().stream()
                 .anyMatch(user ->
                         user.getName().equals(plan.callerName()) && (user.getDisabled() || !user.getSuperuser()))) {
-            plan.reject("the file disables user " + plan.callerName() + " or removes its superuser status, but this"
+            plan.addProblem("the file disables user " + plan.callerName() + " or removes its superuser status, but this"
                     + " command runs as that user. Run it as another superuser, or with the cluster secret");
         }
-        if (after.getAccess() == AccessMode.ACCESS_MODE_ON && protectsClients()) {
+        if (after.getAccess() == AccessMode.ACCESS_MODE_ON && shouldCheckClientImpact()) {
             try {
                 AccessControlCommands.requireNoMissingPermissions(
                         admin, connection, AccessControlMode.of(oldSettings), "--force");
@@ -213,18 +213,18 @@ final class ClusterSettingsPlanner {
                 if (!e.isRejected()) {
                     throw e;
                 }
-                plan.reject("cluster: access: " + e.getMessage());
+                plan.addProblem("cluster: access: " + e.getMessage());
             }
         }
     }
 
-    private boolean protectsClients() {
+    private boolean shouldCheckClientImpact() {
         return !plan.options().force() && !plan.options().checkOnly();
     }
 
     private void execute() {
         editor.change(draft -> {
-            for (User.Builder user : edit(draft.settings).getUsersBuilderList()) {
+            for (User.Builder user : applyDesiredSettings(draft.settings).getUsersBuilderList()) {
                 byte[] secret = secretsByUser.get(user.getName());
                 if (secret != null && user.getSecretsCount() == 0) {
                     user.addSecrets(draft.encrypt(secret));
@@ -237,8 +237,8 @@ final class ClusterSettingsPlanner {
      * Edits the given cluster-wide settings to match the configuration files, except for users' secrets. The given
      * settings may have changed since the edits were planned.
      */
-    private ClusterSettings.Builder edit(ClusterSettings.Builder settings) {
-        plan.desired().resources(CLUSTER).values().forEach(desired -> update(desired, settings));
+    private ClusterSettings.Builder applyDesiredSettings(ClusterSettings.Builder settings) {
+        plan.desired().resources(CLUSTER).values().forEach(desired -> applyChangedValues(desired, settings));
 
         List<String> namespaces = new ArrayList<>(settings.getNamespacesList());
         namespaces.removeAll(namespacesToDelete);
@@ -248,14 +248,14 @@ final class ClusterSettingsPlanner {
             if (!namespaces.contains(name)) {
                 settings.addNamespaces(name);
             }
-            update(desired, new NamespaceEntry(settings, name));
+            applyChangedValues(desired, new NamespaceEntry(settings, name));
         });
 
         Map<String, User.Builder> users = usersByName(settings);
         plan.desired().resources(USERS).forEach((name, desired) -> {
             User.Builder user = users.computeIfAbsent(
                     name, key -> settings.addUsersBuilder().setName(key));
-            update(desired, new UserEntry(settings, user));
+            applyChangedValues(desired, new UserEntry(settings, user));
         });
         for (String name : usersToDisable) {
             Optional.ofNullable(users.get(name)).ifPresent(user -> user.setDisabled(true));
@@ -263,7 +263,7 @@ final class ClusterSettingsPlanner {
         return settings;
     }
 
-    private static <T> void update(Resource<T, T> desired, T target) {
+    private static <T> void applyChangedValues(Resource<T, T> desired, T target) {
         desired.changedValues(target).forEach(value -> value.applyTo(target));
     }
 

@@ -54,18 +54,18 @@ final class ClusterState {
             return !byBrokerGroup.isEmpty();
         }
 
-        List<String> hosts() {
+        List<String> hostingBrokerGroups() {
             return List.copyOf(byBrokerGroup.keySet());
         }
 
         /** Returns those of the broker groups that do not host the topic. */
-        List<String> missingIn(List<String> brokerGroups) {
+        List<String> brokerGroupsWithoutTopic(List<String> brokerGroups) {
             return brokerGroups.stream()
                     .filter(name -> !byBrokerGroup.containsKey(name))
                     .toList();
         }
 
-        int queues() {
+        int queueCount() {
             return byBrokerGroup.values().stream()
                     .mapToInt(TopicInfo::getQueueCount)
                     .sum();
@@ -78,7 +78,7 @@ final class ClusterState {
         TopicInfo settings() {
             return exists()
                     ? DEFAULTS.toBuilder()
-                            .mergeFrom(SettingsRequestBuilder.newestOf(byBrokerGroup.values()))
+                            .mergeFrom(SettingsRequestBuilder.newestSettingsOf(byBrokerGroup.values()))
                             .build()
                     : DEFAULTS;
         }
@@ -169,19 +169,19 @@ final class ClusterState {
 
     boolean hasGroup(String name) {
         return !GroupSettingsByBrokerGroup.of(admin, fanOut, brokerGroups, name)
-                .groupsByPresence(true)
+                .filterByConsumerGroupPresence(true)
                 .isEmpty();
     }
 
     static boolean isInternalGroup(String name) {
-        return name.startsWith(ResourceNames.REDRIVE_PREFIX) || ResourceNames.isToolGroup(name);
+        return name.startsWith(ResourceNames.REDRIVE_PREFIX) || ResourceNames.isToolConsumerGroup(name);
     }
 
     /**
      * Returns the explicitly set settings of the selected consumer groups. If broker groups disagree, the newest
      * settings win. Sends one request per consumer group to each broker group.
      */
-    SortedMap<String, ConfigureGroupRequest> groups(Predicate<String> selected) {
+    SortedMap<String, ConfigureGroupRequest> consumerGroups(Predicate<String> selected) {
         BinaryOperator<ConfigureGroupRequest> newer =
                 BinaryOperator.maxBy(Comparator.comparingLong(ConfigureGroupRequest::getChangedMillis));
         SortedMap<String, ConfigureGroupRequest> groups = new TreeMap<>();
@@ -212,7 +212,7 @@ final class ClusterState {
     }
 
     <T> List<GroupResult<T>> queryAll(Function<Group, T> request) {
-        List<GroupResult<T>> parts = fanOut.request(admin, brokerGroups, request);
+        List<GroupResult<T>> parts = fanOut.queryWithLeaderCheck(admin, brokerGroups, request);
         fanOut.requireAllAvailable(
                 "this command needs the configuration of every broker group",
                 "or restart the name servers if the broker group is permanently gone");

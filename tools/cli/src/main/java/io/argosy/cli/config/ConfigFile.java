@@ -34,7 +34,7 @@ record ConfigFile(String label, Path directory, String text) {
             if (standardInput) {
                 return read(label, Path.of(""), System.in);
             }
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     Files.isDirectory(file), label + " is a directory; pass each of its files with its own -f");
             try (InputStream in = Files.newInputStream(file)) {
                 return read(label, file.resolveSibling(""), in);
@@ -46,7 +46,7 @@ record ConfigFile(String label, Path directory, String text) {
 
     static ConfigFile read(String label, Path directory, InputStream in) throws IOException {
         byte[] bytes = in.readNBytes(BYTES_MAX + 1);
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 bytes.length > BYTES_MAX,
                 label + " is larger than " + (BYTES_MAX >> 20) + " MiB; split it into several files");
         // Concatenated files have byte order marks at the start of later lines too.

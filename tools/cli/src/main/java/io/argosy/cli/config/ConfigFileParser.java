@@ -41,7 +41,7 @@ final class ConfigFileParser {
     private final boolean prune;
     private final DesiredConfig config;
     private final Problems problems;
-    private int entries;
+    private int entryCount;
 
     private ConfigFileParser(ConfigFile file, boolean prune, DesiredConfig config, Problems problems) {
         this.file = file;
@@ -73,7 +73,7 @@ final class ConfigFileParser {
     private void parseFile() {
         // The YAML library rejects a document that follows "..." without "---", as in concatenated files.
         String text = file.text().replaceAll("(?m)^\\.\\.\\.(?=\\s)(?!\\s*%)", "---");
-        List<Node> documents = YamlFile.documents(file.label(), text, ConfigFile.BYTES_MAX).stream()
+        List<Node> documents = YamlFile.parseDocuments(file.label(), text, ConfigFile.BYTES_MAX).stream()
                 .filter(document -> !isNull(document))
                 .toList();
         if (documents.isEmpty()) {
@@ -103,10 +103,10 @@ final class ConfigFileParser {
                 String expected = key.equals("kind") ? ConfigSchema.JSON_KIND : "1";
                 if (!(entry.getValueNode() instanceof ScalarNode value
                         && value.getValue().equals(expected))) {
-                    problem(entry.getKeyNode(), key + " must be " + expected + ", or be omitted");
+                    reportProblem(entry.getKeyNode(), key + " must be " + expected + ", or be omitted");
                 }
             } else if (!key.startsWith(EXTENSION_PREFIX)) {
-                problem(entry.getKeyNode(), "unknown section '" + key + "'; the sections are " + sectionKeys());
+                reportProblem(entry.getKeyNode(), "unknown section '" + key + "'; the sections are " + sectionKeys());
             }
         });
     }
@@ -115,18 +115,18 @@ final class ConfigFileParser {
         Node body = entry.getValueNode();
         config.addSection(section);
         if (section.key().equals(ConfigSchema.CLUSTER.key())) {
-            add(section, "", entry.getKeyNode(), values(section, "", body));
+            addResource(section, "", entry.getKeyNode(), parseSettingValues(section, "", body));
         } else if (isNull(body) && prune) {
-            problem(
+            reportProblem(
                     entry.getKeyNode(),
                     "section " + section.key() + " is empty, so --prune would remove every " + section.resourceLabel()
                             + ". If you intend that, write '" + section.key() + ": {}'");
         } else if (body instanceof SequenceNode names) {
             for (Node item : names.getValue()) {
                 if (item instanceof ScalarNode name) {
-                    add(section, name.getValue(), item, List.of());
+                    addResource(section, name.getValue(), item, List.of());
                 } else {
-                    problem(
+                    reportProblem(
                             item,
                             "write each " + section.resourceLabel()
                                     + " as 'NAME:' without a dash, and its settings below");
@@ -134,21 +134,24 @@ final class ConfigFileParser {
             }
         } else {
             entries(body, "'NAME:' for each " + section.resourceLabel())
-                    .forEach((name, resource) ->
-                            add(section, name, resource.getKeyNode(), values(section, name, resource.getValueNode())));
+                    .forEach((name, resource) -> addResource(
+                            section,
+                            name,
+                            resource.getKeyNode(),
+                            parseSettingValues(section, name, resource.getValueNode())));
         }
     }
 
-    private <S, B> void add(Section<S, B> section, String name, Node at, List<Setting.Value<S, B, ?>> values) {
-        section.nameValidator().apply(name).ifPresent(problem -> problem(at, problem));
+    private <S, B> void addResource(Section<S, B> section, String name, Node at, List<Setting.Value<S, B, ?>> values) {
+        section.nameValidator().apply(name).ifPresent(problem -> reportProblem(at, problem));
         Resource<S, B> first = config.addSection(section)
                 .putIfAbsent(name, new Resource<>(name, location(at), file.directory(), values));
         if (first != null) {
-            problem(at, section.describe(name) + " is already listed at " + first.location());
+            reportProblem(at, section.describe(name) + " is already listed at " + first.location());
         }
     }
 
-    private <S, B> List<Setting.Value<S, B, ?>> values(Section<S, B> section, String name, Node body) {
+    private <S, B> List<Setting.Value<S, B, ?>> parseSettingValues(Section<S, B> section, String name, Node body) {
         List<Setting.Value<S, B, ?>> values = new ArrayList<>();
         entries(body, "the settings of " + section.describe(name) + " as 'key: value' lines")
                 .forEach((key, entry) -> {
@@ -156,33 +159,35 @@ final class ConfigFileParser {
                             .filter(each -> each.name().equals(key))
                             .findFirst();
                     if (setting.isEmpty()) {
-                        problem(entry.getKeyNode(), section.describe(name) + ": " + unknownSetting(section, key));
+                        reportProblem(
+                                entry.getKeyNode(),
+                                section.describe(name) + ": " + unknownSettingMessage(section, key));
                         return;
                     }
                     try {
                         List<String> items =
-                                items(entry.getValueNode(), setting.get().type());
+                                parseItems(entry.getValueNode(), setting.get().type());
                         values.add(setting.get().parse(items, location(entry.getKeyNode())));
                     } catch (IllegalArgumentException e) {
-                        problem(entry.getKeyNode(), section.describe(name) + ": " + key + ": " + e.getMessage());
+                        reportProblem(entry.getKeyNode(), section.describe(name) + ": " + key + ": " + e.getMessage());
                     }
                 });
         return values;
     }
 
-    private static String unknownSetting(Section<?, ?> section, String key) {
+    private static String unknownSettingMessage(Section<?, ?> section, String key) {
         String known = section.settings().stream().map(Setting::name).collect(Collectors.joining(", "));
         return "unknown setting '" + key + "'; "
                 + (known.isEmpty() ? "a " + section.resourceLabel() + " has no settings" : "the settings are " + known);
     }
 
-    private List<String> items(Node value, ValueType<?> type) {
+    private List<String> parseItems(Node value, ValueType<?> type) {
         if (isNull(value)) {
             throw new IllegalArgumentException("the value is missing; give a value"
                     + (type.isList() ? " ([] for an empty list)" : "") + ", or remove the line");
         }
         List<Node> nodes = type.isList() && value instanceof SequenceNode list ? list.getValue() : List.of(value);
-        count(nodes.size(), value);
+        countEntriesAgainstLimit(nodes.size(), value);
         List<String> items = new ArrayList<>();
         for (Node node : nodes) {
             if (!(node instanceof ScalarNode scalar)) {
@@ -215,23 +220,23 @@ final class ConfigFileParser {
 
     private void collectEntries(Node node, String expected, Map<String, NodeTuple> all, int depth) {
         if (!(node instanceof MappingNode mapping)) {
-            problem(node, "expected " + expected + "; check the indentation, and the space after each colon");
+            reportProblem(node, "expected " + expected + "; check the indentation, and the space after each colon");
             return;
         }
         if (depth > MERGE_DEPTH_MAX) {
             throw new ConfigException(List.of(location(node)
                     + ": the mapping merges itself, or merges are nested more than " + MERGE_DEPTH_MAX + " deep"));
         }
-        count(1 + mapping.getValue().size(), node);
+        countEntriesAgainstLimit(1 + mapping.getValue().size(), node);
         Map<String, NodeTuple> own = new LinkedHashMap<>();
         for (NodeTuple entry : mapping.getValue()) {
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
-                problem(entry.getKeyNode(), "a key must be plain text");
+                reportProblem(entry.getKeyNode(), "a key must be plain text");
                 continue;
             }
             NodeTuple first = own.putIfAbsent(key.getValue(), entry);
             if (first != null) {
-                problem(key, "key '" + key.getValue() + "' was already set at " + location(first.getKeyNode()));
+                reportProblem(key, "key '" + key.getValue() + "' was already set at " + location(first.getKeyNode()));
             }
         }
         NodeTuple merge = own.remove(MERGE_KEY);
@@ -244,9 +249,9 @@ final class ConfigFileParser {
         }
     }
 
-    private void count(int added, Node at) {
-        entries += added;
-        if (entries > ENTRIES_MAX) {
+    private void countEntriesAgainstLimit(int added, Node at) {
+        entryCount += added;
+        if (entryCount > ENTRIES_MAX) {
             throw new ConfigException(List.of(
                     location(at) + ": the file has more than " + ENTRIES_MAX + " entries after aliases are expanded"));
         }
@@ -256,7 +261,7 @@ final class ConfigFileParser {
         return String.join(", ", ConfigSchema.SECTION_KEYS);
     }
 
-    private void problem(Node at, String text) {
+    private void reportProblem(Node at, String text) {
         problems.add(location(at) + ": " + text);
     }
 

@@ -62,8 +62,8 @@ final class ConfigSchema {
                     Setting.of(
                             "permissions-for-all",
                             ValueType.PERMISSIONS,
-                            settings -> permissions(settings, AccessTable.EVERYONE),
-                            (settings, desired) -> setPermissions(settings, AccessTable.EVERYONE, desired))));
+                            settings -> permissions(settings, AccessTable.WILDCARD_USER),
+                            (settings, desired) -> setPermissions(settings, AccessTable.WILDCARD_USER, desired))));
 
     static final Section<NamespaceEntry, NamespaceEntry> NAMESPACES = new Section<>(
             "namespaces",
@@ -73,14 +73,14 @@ final class ConfigSchema {
                     Feature.RESERVES,
                     Setting.of(
                             "reserve",
-                            ValueType.RESERVE,
+                            ValueType.RESERVED_SPACE,
                             entry -> entry.settings.getNamespaceReservesOrDefault(entry.name, 0),
-                            (entry, bytes) -> NamespaceCommand.setReserve(entry.settings, entry.name, bytes)))));
+                            (entry, bytes) -> NamespaceCommand.setReservedSpace(entry.settings, entry.name, bytes)))));
 
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> QUEUES = Setting.optional(
             "queues",
             ValueType.count(TopicLimits.QUEUES_MIN, Integer.MAX_VALUE),
-            topic -> Optional.of(topic.queues()).filter(count -> count > 0),
+            topic -> Optional.of(topic.queueCount()).filter(count -> count > 0),
             AlterTopicRequest.Builder::setQueueCount);
 
     /**
@@ -90,7 +90,7 @@ final class ConfigSchema {
     static final Setting<TopicState, AlterTopicRequest.Builder, List<String>> BROKER_GROUP = Setting.optional(
             "broker-group",
             ValueType.NAMES,
-            topic -> Optional.of(topic.hosts()).filter(hosts -> !hosts.isEmpty()),
+            topic -> Optional.of(topic.hostingBrokerGroups()).filter(hosts -> !hosts.isEmpty()),
             (request, hosts) -> {});
 
     /**
@@ -100,7 +100,7 @@ final class ConfigSchema {
     static final Setting<TopicState, AlterTopicRequest.Builder, Integer> BROKER_GROUP_COUNT = Setting.optional(
             "groups",
             ValueType.count(1, Short.MAX_VALUE),
-            topic -> Optional.of(topic.hosts().size()).filter(count -> count > 0),
+            topic -> Optional.of(topic.hostingBrokerGroups().size()).filter(count -> count > 0),
             (request, count) -> {});
 
     static final Setting<TopicState, AlterTopicRequest.Builder, TopicType> TYPE = Setting.of(
@@ -109,18 +109,18 @@ final class ConfigSchema {
             topic -> topic.settings().getType(),
             AlterTopicRequest.Builder::setType);
 
-    static final Setting<TopicState, AlterTopicRequest.Builder, Long> RESERVE = Setting.requiringFeature(
+    static final Setting<TopicState, AlterTopicRequest.Builder, Long> RESERVED_SPACE = Setting.requiringFeature(
             Feature.RESERVES,
             Setting.of(
                     "reserve",
-                    ValueType.RESERVE,
+                    ValueType.RESERVED_SPACE,
                     topic -> topic.settings().getReserveBytes(),
                     AlterTopicRequest.Builder::setReserveBytes));
 
     static final Section<TopicState, AlterTopicRequest.Builder> TOPICS = new Section<>(
             "topics",
             "topic",
-            ResourceNames::topicProblem,
+            ResourceNames::topicNameError,
             List.of(
                     QUEUES,
                     BROKER_GROUP,
@@ -136,7 +136,7 @@ final class ConfigSchema {
                             ValueType.choice(WhenFull.class, "WHEN_FULL_"),
                             topic -> topic.settings().getWhenFull(),
                             AlterTopicRequest.Builder::setWhenFull),
-                    RESERVE,
+                    RESERVED_SPACE,
                     Setting.of(
                             "permission",
                             ValueType.choice(TopicPermission.class, "TOPIC_PERMISSION_"),
@@ -147,7 +147,7 @@ final class ConfigSchema {
     static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(
             "groups",
             "group",
-            ResourceNames::groupProblem,
+            ResourceNames::groupNameError,
             List.of(
                     Setting.of(
                             "attempts",
@@ -168,7 +168,8 @@ final class ConfigSchema {
                             ConfigureGroupRequest.Builder::setStartsAtEnd),
                     Setting.of(
                             "keep-filters",
-                            ValueType.durationOrDefault(Duration.ofMillis(1), ConsumerGroupSettings.KEEP_FILTERS_MAX),
+                            ValueType.durationOrDefault(
+                                    Duration.ofMillis(1), ConsumerGroupSettings.FILTER_RETENTION_MAX),
                             ConfigureGroupRequest::getKeepFiltersMillis,
                             ConfigureGroupRequest.Builder::setKeepFiltersMillis),
                     Setting.of(
@@ -177,7 +178,7 @@ final class ConfigSchema {
                                             "wait", IfAllFail.IF_ALL_FAIL_WAIT,
                                             "continue", IfAllFail.IF_ALL_FAIL_GO_ON,
                                             "default", IfAllFail.IF_ALL_FAIL_UNSPECIFIED))
-                                    .exportedAs("continue", "go-on"),
+                                    .withLegacyExportName("continue", "go-on"),
                             ConfigureGroupRequest::getIfAllFail,
                             ConfigureGroupRequest.Builder::setIfAllFail),
                     Setting.requiringFeature(
@@ -194,7 +195,7 @@ final class ConfigSchema {
      * The file that holds a user's secret. This setting is never exported. Its setter does nothing, because
      * {@link ClusterSettingsPlanner} reads and encrypts the secret.
      */
-    static final Setting<UserEntry, UserEntry, String> SECRET_FROM =
+    static final Setting<UserEntry, UserEntry, String> SECRET_SOURCE =
             Setting.optional("secret-from", ValueType.TEXT, entry -> Optional.empty(), (entry, file) -> {});
 
     static final Setting<UserEntry, UserEntry, Boolean> DISABLED = Setting.of(
@@ -209,7 +210,7 @@ final class ConfigSchema {
             ClusterSettingsValidator::nameProblem,
             Stream.<Stream<Setting<UserEntry, UserEntry, ?>>>of(
                             Stream.of(
-                                    SECRET_FROM,
+                                    SECRET_SOURCE,
                                     Setting.of(
                                             "superuser",
                                             ValueType.BOOLEAN,
@@ -232,7 +233,7 @@ final class ConfigSchema {
                                             entry -> permissions(entry.settings, entry.user.getName()),
                                             (entry, desired) ->
                                                     setPermissions(entry.settings, entry.user.getName(), desired))),
-                            Stream.of(Quota.values()).map(ConfigSchema::quota))
+                            Stream.of(Quota.values()).map(ConfigSchema::quotaSetting))
                     .flatMap(Function.identity())
                     .toList());
 
@@ -248,7 +249,7 @@ final class ConfigSchema {
         return Stream.of(CLUSTER.key(), NAMESPACES.key(), USERS.key()).anyMatch(keys::contains);
     }
 
-    private static Setting<UserEntry, UserEntry, ?> quota(Quota quota) {
+    private static Setting<UserEntry, UserEntry, ?> quotaSetting(Quota quota) {
         return Setting.of(
                 quota.label(),
                 ValueType.quota(),

@@ -27,13 +27,17 @@ final class ConfigYamlWriter {
     private static void append(JsonNode mapping, String indent, StringBuilder text) {
         mapping.properties().forEach(entry -> {
             JsonNode value = entry.getValue();
-            text.append(indent).append(scalar(TextNode.valueOf(entry.getKey()))).append(':');
+            text.append(indent)
+                    .append(formatScalar(TextNode.valueOf(entry.getKey())))
+                    .append(':');
             if (!value.isContainerNode() || value.isEmpty()) {
-                text.append(' ').append(scalar(value)).append('\n');
+                text.append(' ').append(formatScalar(value)).append('\n');
             } else if (value.isArray()) {
                 text.append('\n');
-                value.forEach(item ->
-                        text.append(indent).append("  - ").append(scalar(item)).append('\n'));
+                value.forEach(item -> text.append(indent)
+                        .append("  - ")
+                        .append(formatScalar(item))
+                        .append('\n'));
             } else {
                 append(value, indent + "  ", text.append('\n'));
             }
@@ -41,7 +45,7 @@ final class ConfigYamlWriter {
     }
 
     /** Returns a value without quotes where that is unambiguous, and otherwise as JSON, which is valid YAML. */
-    private static String scalar(JsonNode value) {
+    private static String formatScalar(JsonNode value) {
         return value.isTextual() && PLAIN_SCALAR.matcher(value.asText()).matches() ? value.asText() : value.toString();
     }
 }

@@ -32,15 +32,15 @@ final class DesiredConfig {
         }
     }
 
-    private final Map<String, Map<String, ?>> bySectionKey = new LinkedHashMap<>();
+    private final Map<String, Map<String, ?>> resourcesBySectionKey = new LinkedHashMap<>();
 
     /** Returns the keys of the sections that the files contain, including empty sections. */
     List<String> sectionKeys() {
-        return List.copyOf(bySectionKey.keySet());
+        return List.copyOf(resourcesBySectionKey.keySet());
     }
 
     boolean hasSection(Section<?, ?> section) {
-        return bySectionKey.containsKey(section.key());
+        return resourcesBySectionKey.containsKey(section.key());
     }
 
     /** Returns the resources of a section by name, in file order. */
@@ -51,6 +51,7 @@ final class DesiredConfig {
     /** Records that the section is present, and returns its mutable map of resources. */
     @SuppressWarnings("unchecked") // Each key belongs to one section, so each map has that section's types.
     <S, B> Map<String, Resource<S, B>> addSection(Section<S, B> section) {
-        return (Map<String, Resource<S, B>>) bySectionKey.computeIfAbsent(section.key(), key -> new LinkedHashMap<>());
+        return (Map<String, Resource<S, B>>)
+                resourcesBySectionKey.computeIfAbsent(section.key(), key -> new LinkedHashMap<>());
     }
 }

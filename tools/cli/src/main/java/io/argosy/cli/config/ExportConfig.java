@@ -41,7 +41,7 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
     public ExportConfig {
         sections = List.copyOf(sections);
         for (String key : sections) {
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     !ConfigSchema.SECTION_KEYS.contains(key),
                     "unknown section '" + key + "'; the sections are " + String.join(", ", ConfigSchema.SECTION_KEYS));
         }
@@ -55,10 +55,10 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
     @Override
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ClusterState cluster = new ClusterState(admin, fanOut);
-        ObjectNode all = JsonDocuments.object();
+        ObjectNode all = JsonDocuments.newObject();
         ConfigSchema.SECTION_KEYS.forEach(all::putObject);
         if (ConfigSchema.needsClusterSettings(sections)) {
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     !admin.hasClusterSecret()
                             && !new DescribeCurrentUser()
                                     .run(admin, fanOut)
@@ -74,7 +74,7 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         }
         if (sections.contains(ConfigSchema.GROUPS.key())) {
             ObjectNode groups = all.putObject(ConfigSchema.GROUPS.key());
-            cluster.groups(name -> !ClusterState.isInternalGroup(name))
+            cluster.consumerGroups(name -> !ClusterState.isInternalGroup(name))
                     .forEach((name, group) -> groups.set(name, ConfigSchema.GROUPS.export(group)));
         }
         return new Result(all.retain(sections));

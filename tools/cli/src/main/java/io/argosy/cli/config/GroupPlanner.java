@@ -20,7 +20,7 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
 
     void addSteps() {
         var listed = plan.desired().resources(GROUPS);
-        Map<String, ConfigureGroupRequest> existing = cluster.groups(listed::containsKey);
+        Map<String, ConfigureGroupRequest> existing = cluster.consumerGroups(listed::containsKey);
         listed.forEach((name, desired) -> addStep(
                 desired,
                 existing.containsKey(name),
@@ -30,9 +30,9 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 plan.namesInScope(AccessPermission.Resource.GROUP, cluster.groupNames()),
                 group -> plan.findClientUsing(client -> client.getGroup().equals(group)))) {
             plan.requireManageAccess(AccessPermission.Resource.GROUP, name);
-            plan.add(
+            plan.addStep(
                     Change.deletion(GROUPS, name),
-                    inAllBrokerGroups(PlannedChange.newBuilder().setDeleteGroup(name)),
+                    changeForAllBrokerGroups(PlannedChange.newBuilder().setDeleteGroup(name)),
                     () -> delete(name));
         }
     }
@@ -48,16 +48,16 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             changed.forEach(value -> value.applyTo(request));
             plan.requireManageAccess(AccessPermission.Resource.GROUP, desired.name());
             // A consumer may create the consumer group during the run, as soon as its topic exists.
-            plan.add(
+            plan.addStep(
                     change,
-                    inAllBrokerGroups(PlannedChange.newBuilder().setGroup(request)),
+                    changeForAllBrokerGroups(PlannedChange.newBuilder().setGroup(request)),
                     () -> configure(request.setCreate(!exists && !cluster.hasGroup(desired.name()))
                             .build()));
         });
     }
 
-    private Map<String, PlannedChange> inAllBrokerGroups(PlannedChange.Builder effect) {
-        return Plan.inEachBrokerGroup(BrokerGroupChooser.names(cluster.brokerGroups()), effect);
+    private Map<String, PlannedChange> changeForAllBrokerGroups(PlannedChange.Builder effect) {
+        return Plan.changeForEachBrokerGroup(BrokerGroupChooser.names(cluster.brokerGroups()), effect);
     }
 
     private void configure(ConfigureGroupRequest request) {
@@ -79,7 +79,7 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         runner.run(List.of(), fanOut -> {
             GroupSettingsByBrokerGroup.requireNoConsumers(
                     admin, fanOut, cluster.brokerGroups(), name, "so the consumer group was not deleted");
-            fanOut.send(admin, cluster.brokerGroups(), stub -> stub.deleteGroup(request));
+            fanOut.sendChange(admin, cluster.brokerGroups(), stub -> stub.deleteGroup(request));
         });
     }
 }

@@ -26,9 +26,9 @@ final class Plan {
     /**
      * Changes that succeed or fail together, and the code that makes them.
      *
-     * @param effects the change to a topic or consumer group, by the name of each broker group that it affects
+     * @param changesByBrokerGroup the change to a topic or consumer group, by the name of each broker group that it affects
      */
-    record Step(List<Change> changes, Map<String, PlannedChange> effects, Runnable action) {
+    record Step(List<Change> changes, Map<String, PlannedChange> changesByBrokerGroup, Runnable action) {
 
         String subject() {
             return changes.get(0).section().describe(changes.get(0).name());
@@ -63,7 +63,7 @@ final class Plan {
     private final List<Step> updates = new ArrayList<>();
     private final List<Step> deletions = new ArrayList<>();
     private final List<KeptResource> kept = new ArrayList<>();
-    private int unlistedCount;
+    private int unlistedResourceCount;
     private Optional<ClusterSettings> settings = Optional.empty();
 
     Plan(DesiredConfig desired, ClusterState cluster, Options options, DescribeCallerResponse caller) {
@@ -108,8 +108,8 @@ final class Plan {
      * Returns how many resources exist in the cluster but are missing from the configuration files. They are counted
      * only if {@code --prune} was not given, and only for sections, such as topics, that the files contain.
      */
-    int unlistedCount() {
-        return unlistedCount;
+    int unlistedResourceCount() {
+        return unlistedResourceCount;
     }
 
     /** Returns the cluster-wide settings after the first step, if that step changes them. */
@@ -117,16 +117,17 @@ final class Plan {
         return settings;
     }
 
-    void addSettings(List<Change> changes, ClusterSettings after, Runnable action) {
+    void addClusterSettingsStep(List<Change> changes, ClusterSettings after, Runnable action) {
         settings = Optional.of(after);
         updates.add(0, new Step(changes, Map.of(), action));
     }
 
-    void add(Change change, Map<String, PlannedChange> effects, Runnable action) {
+    void addStep(Change change, Map<String, PlannedChange> effects, Runnable action) {
         (change.action() == Change.Action.DELETE ? deletions : updates).add(new Step(List.of(change), effects, action));
     }
 
-    static Map<String, PlannedChange> inEachBrokerGroup(List<String> brokerGroups, PlannedChange.Builder effect) {
+    static Map<String, PlannedChange> changeForEachBrokerGroup(
+            List<String> brokerGroups, PlannedChange.Builder effect) {
         return brokerGroups.stream().collect(Collectors.toMap(name -> name, name -> effect.build()));
     }
 
@@ -139,7 +140,7 @@ final class Plan {
                 .toList();
     }
 
-    void reject(String problem) {
+    void addProblem(String problem) {
         problems.add(problem);
     }
 
@@ -169,7 +170,7 @@ final class Plan {
             requireFeatureLevel(
                     value.location() + ": " + section.describe(desired.name()) + ": "
                             + value.setting().name(),
-                    value.setting().level());
+                    value.setting().requiredFeatureLevel());
         }
         return Optional.of(new Change(
                 exists ? Change.Action.ALTER : Change.Action.CREATE,
@@ -194,7 +195,7 @@ final class Plan {
                         .ifPresentOrElse(
                                 reason -> kept.add(new KeptResource(section, name, reason)), () -> removed.add(name));
             } else {
-                unlistedCount++;
+                unlistedResourceCount++;
             }
         }
         return removed;
@@ -233,7 +234,8 @@ final class Plan {
     void requireManageAccess(AccessPermission.Resource type, String name) {
         if (!options.checkOnly) {
             missingPermission(type, name)
-                    .ifPresent(needed -> reject("user " + caller.getUser() + " lacks the permission '" + needed + "'"));
+                    .ifPresent(needed ->
+                            addProblem("user " + caller.getUser() + " lacks the permission '" + needed + "'"));
         }
     }
 
@@ -244,7 +246,7 @@ final class Plan {
 
     void requireFeatureLevel(String subject, int level) {
         if (!options.checkOnly && featureLevel < level) {
-            reject(subject + " requires feature level " + level + ", but a broker group is at level " + featureLevel
+            addProblem(subject + " requires feature level " + level + ", but a broker group is at level " + featureLevel
                     + ". Upgrade all replicas, then run 'argosy raft features --raise'");
         }
     }

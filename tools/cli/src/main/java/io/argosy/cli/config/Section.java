@@ -20,7 +20,7 @@ record Section<S, B>(
 
     /** Returns all current settings of one resource. */
     ObjectNode export(S state) {
-        ObjectNode values = JsonDocuments.object();
+        ObjectNode values = JsonDocuments.newObject();
         settings.forEach(setting -> setting.export(state).ifPresent(value -> values.set(setting.name(), value)));
         return values;
     }

@@ -12,13 +12,17 @@ import java.util.function.Function;
  *
  * @param name the key, which is the name of the corresponding CLI option
  * @param getter returns the current value; empty if the resource has none, so that an export omits the key
- * @param level the feature level that a change of this setting requires
+ * @param requiredFeatureLevel the feature level that a change of this setting requires
  * @param <S> the current state of a resource
  * @param <B> the builder of a change to a resource
  * @param <V> the parsed value
  */
 record Setting<S, B, V>(
-        String name, ValueType<V> type, Function<S, Optional<V>> getter, BiConsumer<B, V> setter, int level) {
+        String name,
+        ValueType<V> type,
+        Function<S, Optional<V>> getter,
+        BiConsumer<B, V> setter,
+        int requiredFeatureLevel) {
 
     /** Creates a setting that always has a value. */
     static <S, B, V> Setting<S, B, V> of(

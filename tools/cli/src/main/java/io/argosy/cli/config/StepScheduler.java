@@ -31,9 +31,10 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
         int rejectedBefore = Integer.MAX_VALUE;
         while (true) {
             List<Step> tried = steps;
-            Map<Integer, String> rejected = rejections(tried);
+            Map<Integer, String> rejected = rejectionsByStep(tried);
             if (rejected.isEmpty() || rejected.size() >= rejectedBefore) {
-                rejected.forEach((index, error) -> plan.reject(tried.get(index).subject() + ": " + error));
+                rejected.forEach(
+                        (index, error) -> plan.addProblem(tried.get(index).subject() + ": " + error));
                 plan.validate();
                 return tried;
             }
@@ -47,21 +48,21 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
     }
 
     /** Returns the errors by the index of their step. */
-    private Map<Integer, String> rejections(List<Step> steps) {
+    private Map<Integer, String> rejectionsByStep(List<Step> steps) {
         Map<Integer, String> rejected = new TreeMap<>();
         if (!steps.isEmpty()) {
-            cluster.queryAll(brokerGroup -> rejectionsAt(brokerGroup, steps))
+            cluster.queryAll(brokerGroup -> rejectionsInBrokerGroup(brokerGroup, steps))
                     .forEach(part -> rejected.putAll(part.response()));
         }
         return rejected;
     }
 
-    private Map<Integer, String> rejectionsAt(Group brokerGroup, List<Step> steps) {
+    private Map<Integer, String> rejectionsInBrokerGroup(Group brokerGroup, List<Step> steps) {
         CheckChangesRequest.Builder request = CheckChangesRequest.newBuilder();
-        plan.settings().map(this::limitsOf).ifPresent(request::setSettings);
+        plan.settings().map(this::callerLimitsOf).ifPresent(request::setSettings);
         List<Integer> indexes = new ArrayList<>();
         for (int i = 0; i < steps.size(); i++) {
-            PlannedChange effect = steps.get(i).effects().get(brokerGroup.name());
+            PlannedChange effect = steps.get(i).changesByBrokerGroup().get(brokerGroup.name());
             if (effect != null) {
                 request.addChanges(effect);
                 indexes.add(i);
@@ -69,13 +70,14 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
         }
         Map<Integer, String> rejected = new TreeMap<>();
         if (!indexes.isEmpty() || request.hasSettings()) {
-            check(brokerGroup, request.build()).forEach((index, error) -> rejected.put(indexes.get(index), error));
+            dryRunChanges(brokerGroup, request.build())
+                    .forEach((index, error) -> rejected.put(indexes.get(index), error));
         }
         return rejected;
     }
 
-    private Map<Integer, String> check(Group brokerGroup, CheckChangesRequest request) {
-        boolean fits = request.getChangesCount() <= TopicLimits.CHECKED_CHANGES_MAX
+    private Map<Integer, String> dryRunChanges(Group brokerGroup, CheckChangesRequest request) {
+        boolean fits = request.getChangesCount() <= TopicLimits.DRY_RUN_CHANGES_MAX
                 && request.getSerializedSize() <= REQUEST_BYTES_MAX;
         Optional<CheckChangesResponse> response = fits
                 ? CommandFailure.emptyOnFailure(
@@ -92,7 +94,7 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
     }
 
     /** Returns the part of the settings that limits the caller's changes. */
-    private ClusterSettings limitsOf(ClusterSettings all) {
+    private ClusterSettings callerLimitsOf(ClusterSettings all) {
         ClusterSettings.Builder limits =
                 all.toBuilder().clearUsers().clearGrants().clearLockedKeys();
         all.getUsersList().stream()

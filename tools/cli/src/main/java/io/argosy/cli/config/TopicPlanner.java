@@ -3,7 +3,7 @@ package io.argosy.cli.config;
 import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP;
 import static io.argosy.cli.config.ConfigSchema.BROKER_GROUP_COUNT;
 import static io.argosy.cli.config.ConfigSchema.QUEUES;
-import static io.argosy.cli.config.ConfigSchema.RESERVE;
+import static io.argosy.cli.config.ConfigSchema.RESERVED_SPACE;
 import static io.argosy.cli.config.ConfigSchema.TOPICS;
 import static io.argosy.cli.config.ConfigSchema.TYPE;
 
@@ -50,16 +50,18 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         var probe = new TopicUsageProbe(System::nanoTime, Sleeper::sleep, runner::printNote);
         for (String name : plan.namesToPrune(TOPICS, prunable, topic -> reasonToKeep(topic, probe))) {
             plan.requireManageAccess(AccessPermission.Resource.TOPIC, name);
-            List<String> hosts = existing.getOrDefault(name, TopicState.ABSENT).hosts();
-            plan.add(
+            List<String> hosts = existing.getOrDefault(name, TopicState.ABSENT).hostingBrokerGroups();
+            plan.addStep(
                     Change.deletion(TOPICS, name),
-                    Plan.inEachBrokerGroup(hosts, PlannedChange.newBuilder().setDeleteTopic(name)),
+                    Plan.changeForEachBrokerGroup(
+                            hosts, PlannedChange.newBuilder().setDeleteTopic(name)),
                     () -> delete(name));
         }
     }
 
-    private static boolean lowersReserve(Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
-        return desired.get(RESERVE)
+    private static boolean lowersReservedSpace(
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
+        return desired.get(RESERVED_SPACE)
                 .filter(reserve -> reserve.value() < current.settings().getReserveBytes())
                 .isPresent();
     }
@@ -94,19 +96,21 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             return;
         }
         plan.requireManageAccess(AccessPermission.Resource.TOPIC, desired.name());
-        List<String> hosts = hosts(desired, current);
-        Optional<String> problem = problem(desired, current, hosts);
+        List<String> hosts = hostingBrokerGroups(desired, current);
+        Optional<String> problem = findProblem(desired, current, hosts);
         if (problem.isPresent()) {
-            plan.reject(desired.location() + ": topic " + desired.name() + ": " + problem.get());
-        } else if (!lowersReserve(desired, current)) {
+            plan.addProblem(desired.location() + ": topic " + desired.name() + ": " + problem.get());
+        } else if (!lowersReservedSpace(desired, current)) {
             later.add(() -> addStep(desired, changed, current, hosts));
-        } else if (current.missingIn(hosts).isEmpty()) {
+        } else if (current.brokerGroupsWithoutTopic(hosts).isEmpty()) {
             addStep(desired, changed, current, hosts);
         } else {
             // The topic frees a reserve in its current broker groups, but needs one in the added broker groups.
-            var settings = TopicUpdate.withoutPlacement(desired);
-            addStep(settings, settings.changedValues(current), current, current.hosts());
-            var placement = changed.stream().filter(TopicUpdate::isPlacement).toList();
+            var settings = TopicUpdate.withoutQueuePlacement(desired);
+            addStep(settings, settings.changedValues(current), current, current.hostingBrokerGroups());
+            var placement = changed.stream()
+                    .filter(TopicUpdate::isQueuePlacementSetting)
+                    .toList();
             later.add(() -> addStep(desired, placement, current, hosts));
         }
     }
@@ -118,21 +122,22 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             List<String> hosts) {
         TopicUpdate update = new TopicUpdate(cluster, runner, desired, current, hosts);
         plan.planChange(TOPICS, desired, current.exists(), current, shown)
-                .ifPresent(change ->
-                        plan.add(change, plan.options().checkOnly() ? Map.of() : update.plannedChanges(), update::run));
+                .ifPresent(change -> plan.addStep(
+                        change, plan.options().checkOnly() ? Map.of() : update.plannedChanges(), update::run));
     }
 
     /**
      * Returns the broker groups that will host the topic. If the configuration file names none, these are the topic's
      * current broker groups, plus automatically chosen ones up to the configured count.
      */
-    private List<String> hosts(Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
+    private List<String> hostingBrokerGroups(
+            Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current) {
         Optional<List<String>> named = desired.get(BROKER_GROUP).map(Setting.Value::value);
         if (named.isPresent()) {
             return named.get();
         }
         int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(1);
-        List<String> hosts = new ArrayList<>(current.hosts());
+        List<String> hosts = new ArrayList<>(current.hostingBrokerGroups());
         for (String name : BrokerGroupChooser.names(
                 BrokerGroupChooser.candidatesForTopic(desired.name(), cluster.brokerGroups()))) {
             if (hosts.size() < count && !hosts.contains(name)) {
@@ -142,51 +147,51 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         return hosts;
     }
 
-    private Optional<String> problem(
+    private Optional<String> findProblem(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
-        return hostsProblem(desired, current, hosts)
-                .or(() -> spreadProblem(desired, current, hosts))
+        return brokerGroupsProblem(desired, current, hosts)
+                .or(() -> expansionProblem(desired, current, hosts))
                 .or(() -> desired.get(QUEUES).flatMap(queues -> queuesProblem(queues.value(), current, hosts)));
     }
 
-    private Optional<String> hostsProblem(
+    private Optional<String> brokerGroupsProblem(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
         int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(hosts.size());
         if (desired.get(BROKER_GROUP).isPresent() && count != hosts.size()) {
             return Optional.of("groups is " + count + ", but broker-group lists " + hosts + "; remove one of the two");
         }
-        if (!hosts.containsAll(current.hosts()) || count < hosts.size()) {
-            return Optional.of("the topic is hosted on " + current.hosts()
+        if (!hosts.containsAll(current.hostingBrokerGroups()) || count < hosts.size()) {
+            return Optional.of("the topic is hosted on " + current.hostingBrokerGroups()
                     + ", and a broker group cannot be removed from a topic; correct broker-group or groups");
         }
-        List<String> available = BrokerGroupChooser.names(BrokerGroupChooser.notDraining(cluster.brokerGroups()));
-        return available.containsAll(current.missingIn(hosts)) && count == hosts.size()
+        List<String> available = BrokerGroupChooser.names(BrokerGroupChooser.nonDrainingGroups(cluster.brokerGroups()));
+        return available.containsAll(current.brokerGroupsWithoutTopic(hosts)) && count == hosts.size()
                 ? Optional.empty()
                 : Optional.of("the file asks for " + (count > hosts.size() ? count + " broker groups" : hosts)
                         + ", but the broker groups that accept topics are " + available);
     }
 
-    private static Optional<String> spreadProblem(
+    private static Optional<String> expansionProblem(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<String> hosts) {
-        List<String> added = current.missingIn(hosts);
+        List<String> added = current.brokerGroupsWithoutTopic(hosts);
         TopicType type = desired.get(TYPE)
                 .map(Setting.Value::value)
                 .orElse(current.settings().getType());
         boolean changesFifo = !added.isEmpty() || type != current.settings().getType();
         if (type == TopicType.TOPIC_TYPE_FIFO && hosts.size() > 1 && changesFifo) {
-            return Optional.of("a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);
+            return Optional.of("a topic of type fifo " + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
         }
         return current.exists() && !added.isEmpty()
-                ? TopicBrokerGroupSpreader.problem(
+                ? TopicBrokerGroupSpreader.reasonNotToSpread(
                         current.settings().toBuilder().setType(type).build())
                 : Optional.empty();
     }
 
     private static Optional<String> queuesProblem(int queues, TopicState current, List<String> hosts) {
-        int min = current.queues() + current.missingIn(hosts).size();
+        int min = current.queueCount() + current.brokerGroupsWithoutTopic(hosts).size();
         if (queues < min) {
             return Optional.of("queues must be at least " + min + ", not " + queues + ", because "
-                    + (queues < current.queues()
+                    + (queues < current.queueCount()
                             ? "queues cannot be removed"
                             : "each broker group needs at least one queue"));
         }
@@ -200,7 +205,9 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 DeleteTopicRequest.newBuilder().setName(name).build();
         runner.run(
                 List.of(),
-                fanOut -> fanOut.send(
-                        admin, cluster.brokerGroups(cluster.topic(name).hosts()), stub -> stub.deleteTopic(request)));
+                fanOut -> fanOut.sendChange(
+                        admin,
+                        cluster.brokerGroups(cluster.topic(name).hostingBrokerGroups()),
+                        stub -> stub.deleteTopic(request)));
     }
 }

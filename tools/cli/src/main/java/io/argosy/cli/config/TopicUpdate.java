@@ -24,17 +24,17 @@ import java.util.TreeMap;
 /**
  * Creates, spreads or alters one topic so that it matches a configuration file.
  *
- * @param hosts the broker groups that host the topic afterwards
+ * @param hostingBrokerGroups the broker groups that host the topic afterwards
  */
 record TopicUpdate(
         ClusterState cluster,
         ChangeRunner runner,
-        Resource<TopicState, AlterTopicRequest.Builder> desired,
+        Resource<TopicState, AlterTopicRequest.Builder> desiredTopic,
         TopicState oldState,
-        List<String> hosts) {
+        List<String> hostingBrokerGroups) {
 
     /** Returns whether the value decides the number of the topic's queues or their broker groups. */
-    static boolean isPlacement(Setting.Value<?, ?, ?> value) {
+    static boolean isQueuePlacementSetting(Setting.Value<?, ?, ?> value) {
         return List.of(
                         ConfigSchema.QUEUES.name(),
                         ConfigSchema.BROKER_GROUP.name(),
@@ -42,22 +42,24 @@ record TopicUpdate(
                 .contains(value.setting().name());
     }
 
-    static Resource<TopicState, AlterTopicRequest.Builder> withoutPlacement(
+    static Resource<TopicState, AlterTopicRequest.Builder> withoutQueuePlacement(
             Resource<TopicState, AlterTopicRequest.Builder> topic) {
         return new Resource<>(
                 topic.name(),
                 topic.location(),
                 topic.directory(),
-                topic.values().stream().filter(value -> !isPlacement(value)).toList());
+                topic.values().stream()
+                        .filter(value -> !isQueuePlacementSetting(value))
+                        .toList());
     }
 
     /** Returns what {@link #run} changes in each broker group. */
     Map<String, PlannedChange> plannedChanges() {
-        AlterTopicRequest request = request(oldState);
+        AlterTopicRequest request = buildAlterRequest(oldState);
         Map<String, PlannedChange> effects = new HashMap<>();
         if (!oldState.exists()) {
-            List<String> order = BrokerGroupChooser.names(
-                    BrokerGroupChooser.candidatesForTopic(desired.name(), cluster.brokerGroups(hosts)));
+            List<String> order = BrokerGroupChooser.names(BrokerGroupChooser.candidatesForTopic(
+                    desiredTopic.name(), cluster.brokerGroups(hostingBrokerGroups)));
             List<Integer> shares = TopicPlacementPolicy.divideQueues(request.getQueueCount(), order.size());
             for (int i = 0; i < order.size(); i++) {
                 effects.put(
@@ -68,14 +70,14 @@ record TopicUpdate(
             }
             return effects;
         }
-        List<String> added = oldState.missingIn(hosts);
+        List<String> added = oldState.brokerGroupsWithoutTopic(hostingBrokerGroups);
         SpreadTopicRequest spread = added.isEmpty()
                 ? SpreadTopicRequest.getDefaultInstance()
-                : TopicBrokerGroupSpreader.request(
+                : TopicBrokerGroupSpreader.buildRequest(
                         runner.admin(),
                         new BrokerGroupFanOut(runner::printNote),
-                        desired.name(),
-                        cluster.brokerGroups(oldState.hosts()),
+                        desiredTopic.name(),
+                        cluster.brokerGroups(oldState.hostingBrokerGroups()),
                         addedQueues());
         SortedMap<String, TopicInfo> places = new TreeMap<>(oldState.byBrokerGroup());
         added.forEach(host -> places.put(host, spread.getLike()));
@@ -101,12 +103,12 @@ record TopicUpdate(
     }
 
     void run() {
-        List<String> added = oldState.missingIn(hosts);
+        List<String> added = oldState.brokerGroupsWithoutTopic(hostingBrokerGroups);
         if (!oldState.exists()) {
-            create(request(oldState));
+            create(buildAlterRequest(oldState));
         } else if (!added.isEmpty()) {
             // The added broker groups copy the settings, and may not accept the old type or reserve.
-            alter(request(cluster.topic(desired.name())).toBuilder()
+            alter(buildAlterRequest(cluster.topic(desiredTopic.name())).toBuilder()
                     .clearQueueCount()
                     .build());
             runner.run(
@@ -114,27 +116,29 @@ record TopicUpdate(
                     fanOut -> TopicBrokerGroupSpreader.spread(
                             runner.admin(),
                             fanOut,
-                            desired.name(),
-                            cluster.brokerGroups(oldState.hosts()),
+                            desiredTopic.name(),
+                            cluster.brokerGroups(oldState.hostingBrokerGroups()),
                             cluster.brokerGroups(added),
                             addedQueues()));
         }
-        alter(request(added.isEmpty() ? oldState : cluster.topic(desired.name())));
+        alter(buildAlterRequest(added.isEmpty() ? oldState : cluster.topic(desiredTopic.name())));
     }
 
     /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
     private OptionalInt addedQueues() {
-        int queues = request(oldState).getQueueCount();
+        int queues = buildAlterRequest(oldState).getQueueCount();
         return queues == 0
                 ? OptionalInt.empty()
                 : OptionalInt.of(Math.min(
-                        queues / hosts.size(),
-                        (queues - oldState.queues()) / oldState.missingIn(hosts).size()));
+                        queues / hostingBrokerGroups.size(),
+                        (queues - oldState.queueCount())
+                                / oldState.brokerGroupsWithoutTopic(hostingBrokerGroups)
+                                        .size()));
     }
 
-    private AlterTopicRequest request(TopicState current) {
-        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(desired.name());
-        desired.changedValues(current).forEach(value -> value.applyTo(request));
+    private AlterTopicRequest buildAlterRequest(TopicState current) {
+        AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(desiredTopic.name());
+        desiredTopic.changedValues(current).forEach(value -> value.applyTo(request));
         return request.build();
     }
 
@@ -151,12 +155,12 @@ record TopicUpdate(
                 new CreateTopic(
                         settings.getName(),
                         queues == 0 ? null : queues,
-                        hosts.size(),
+                        hostingBrokerGroups.size(),
                         retentionMillis == 0 ? null : Duration.ofMillis(retentionMillis),
                         settings.getWhenFull(),
                         settings.getReserveBytes(),
                         settings.getType(),
                         true),
-                hosts);
+                hostingBrokerGroups);
     }
 }

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  */
 record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V, JsonNode> formatter) {
 
-    private static final String DEFAULT = "default";
+    private static final String DEFAULT_KEYWORD = "default";
 
     static final ValueType<String> TEXT = scalar(text -> text, TextNode::valueOf);
 
@@ -40,7 +40,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
             text -> switch (text.toLowerCase(Locale.ROOT)) {
                 case "true", "yes", "on" -> true;
                 case "false", "no", "off" -> false;
-                default -> throw invalid(text, "true or false");
+                default -> throw invalidValueError(text, "true or false");
             },
             BooleanNode::valueOf);
 
@@ -53,7 +53,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
             millis -> TextNode.valueOf(Instant.ofEpochMilli(millis).toString()));
 
     /** The size of a reserve in bytes. The word "none" is stored as 0. */
-    static final ValueType<Long> RESERVE =
+    static final ValueType<Long> RESERVED_SPACE =
             scalar(ReserveConverter::parse, bytes -> TextNode.valueOf(ReserveConverter.format(bytes)));
 
     /** A sorted set of names. */
@@ -83,7 +83,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
     }
 
     /** Also accepts the former spelling of a word, and exports that spelling, which scripts and older CLIs expect. */
-    ValueType<V> exportedAs(String word, String former) {
+    ValueType<V> withLegacyExportName(String word, String former) {
         return scalar(
                 text -> parser.apply(List.of(text.equalsIgnoreCase(former) ? word : text)),
                 formatter.andThen(node -> node.asText().equals(word) ? TextNode.valueOf(former) : node));
@@ -97,10 +97,10 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
 
     /** Returns the type of a count that may also be written as "default", which is stored as 0. */
     static ValueType<Integer> countOrDefault(int max) {
-        String expected = "a whole number from 1 to " + max + ", or " + DEFAULT;
+        String expected = "a whole number from 1 to " + max + ", or " + DEFAULT_KEYWORD;
         return scalar(
-                text -> text.equalsIgnoreCase(DEFAULT) ? 0 : (int) parseNumber(text, 0, max, expected),
-                value -> value == 0 ? TextNode.valueOf(DEFAULT) : LongNode.valueOf(value));
+                text -> text.equalsIgnoreCase(DEFAULT_KEYWORD) ? 0 : (int) parseNumber(text, 0, max, expected),
+                value -> value == 0 ? TextNode.valueOf(DEFAULT_KEYWORD) : LongNode.valueOf(value));
     }
 
     /** Returns the type of a limit that may also be written as "none", which is stored as 0. */
@@ -120,8 +120,8 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
     /** Returns the type of a duration, stored in milliseconds. The word "default" is stored as 0. */
     static ValueType<Long> durationOrDefault(Duration min, Duration max) {
         return scalar(
-                text -> meansDefault(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT),
-                millis -> TextNode.valueOf(millis == 0 ? DEFAULT : Durations.format(millis)));
+                text -> meansDefault(text) ? 0L : parseDuration(text, min, max, ", or " + DEFAULT_KEYWORD),
+                millis -> TextNode.valueOf(millis == 0 ? DEFAULT_KEYWORD : Durations.format(millis)));
     }
 
     /** Returns the type of a list of durations in milliseconds. "default" is stored as an empty list. */
@@ -141,7 +141,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                                     .toList();
                 },
                 values -> values.isEmpty()
-                        ? TextNode.valueOf(DEFAULT)
+                        ? TextNode.valueOf(DEFAULT_KEYWORD)
                         : JsonDocuments.MAPPER.valueToTree(
                                 values.stream().map(Durations::format).toList()));
     }
@@ -153,7 +153,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 text -> {
                     V value = sorted.get(text.toLowerCase(Locale.ROOT));
                     if (value == null) {
-                        throw invalid(text, "one of " + String.join(", ", sorted.keySet()));
+                        throw invalidValueError(text, "one of " + String.join(", ", sorted.keySet()));
                     }
                     return value;
                 },
@@ -185,7 +185,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
         Action action = Stream.of(Action.values())
                 .filter(each -> words.length == 2 && each.name().equalsIgnoreCase(words[0]))
                 .findFirst()
-                .orElseThrow(() -> invalid(
+                .orElseThrow(() -> invalidValueError(
                         text,
                         "publish, subscribe, describe or manage, and then a resource, as in 'publish topic:orders'"));
         return AccessPermission.parse(action, words[1]);
@@ -197,24 +197,24 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
 
     private static long parseNumber(String text, long min, long max, String expected) {
         if (!text.matches("[0-9]{1,19}") || new BigInteger(text).bitLength() >= Long.SIZE) {
-            throw invalid(text, expected);
+            throw invalidValueError(text, expected);
         }
         long value = Long.parseLong(text);
         if (value < min || value > max) {
-            throw invalid(text, expected);
+            throw invalidValueError(text, expected);
         }
         return value;
     }
 
     private static boolean meansDefault(String text) {
-        return text.equalsIgnoreCase(DEFAULT)
+        return text.equalsIgnoreCase(DEFAULT_KEYWORD)
                 || Durations.parse(text).filter(Duration::isZero).isPresent();
     }
 
     private static long parseDuration(String text, Duration min, Duration max, String alternative) {
         return Durations.parse(text)
                 .filter(value -> value.compareTo(min) >= 0 && value.compareTo(max) <= 0)
-                .orElseThrow(() -> invalid(
+                .orElseThrow(() -> invalidValueError(
                         text,
                         "a duration from " + Durations.format(min) + " to " + Durations.format(max)
                                 + ", written as a whole number and a unit (ms, s, m, h or d)" + alternative))
@@ -228,11 +228,11 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                     .truncatedTo(ChronoUnit.SECONDS)
                     .toEpochMilli();
         } catch (DateTimeParseException | ArithmeticException e) {
-            throw invalid(text, "a fixed time with its time zone, such as 2026-01-31T12:00:00Z");
+            throw invalidValueError(text, "a fixed time with its time zone, such as 2026-01-31T12:00:00Z");
         }
     }
 
-    private static IllegalArgumentException invalid(String text, String expected) {
+    private static IllegalArgumentException invalidValueError(String text, String expected) {
         return new IllegalArgumentException("'" + text + "' is not valid; use " + expected);
     }
 }

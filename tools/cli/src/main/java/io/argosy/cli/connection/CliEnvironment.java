@@ -28,8 +28,8 @@ public record CliEnvironment(Map<String, String> environment, Optional<ProfileSt
     }
 
     /** Returns the name of the profile that commands use if {@code --profile} is omitted. */
-    public Optional<String> current() {
-        return profiles.flatMap(all -> profileFromEnv().or(all::current))
+    public Optional<String> currentProfileName() {
+        return profiles.flatMap(all -> profileFromEnv().or(all::currentProfileName))
                 .filter(name -> !name.equals(ProfileStore.NO_PROFILE));
     }
 

@@ -87,7 +87,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     private String namespace = "";
 
     /** Whether {@link #onConnecting} has already scheduled its reachability check. */
-    private boolean checkScheduled;
+    private boolean reachabilityCheckScheduled;
 
     /** The options of a command; empty if the command does not contact a cluster. */
     public static Optional<ClusterConnectionOptions> of(CommandSpec command) {
@@ -102,7 +102,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
      * Builds the error for an admin command that has no credentials. If no cluster is selected either, the error
      * suggests starting a local cluster, because a stopped one is the most likely cause.
      */
-    private CommandFailure missingCredentials() {
+    private CommandFailure missingCredentialsFailure() {
         String required = "requires the cluster secret or a user. For the cluster secret, pass --secret-file or set"
                 + " ARGOSY_SECRET_FILE; use the file named by the servers' 'secretFile' setting. For a user,"
                 + " pass --user and --user-secret-file. A --profile can supply either";
@@ -111,7 +111,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         }
         return CommandFailure.usage(RootCommandOptions.environmentOf(command())
                 .profiles()
-                .flatMap(ProfileStore::stoppedProfile)
+                .flatMap(ProfileStore::profileOfStoppedCluster)
                 .map(stopped -> "no cluster is running for profile '" + stopped.name() + "' (data in "
                         + stopped.clusterDirectory().orElseThrow()
                         + "). Start that cluster again. To use another cluster, pass --profile, or pass --endpoints"
@@ -131,7 +131,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     /** Returns a description of the target cluster, for use in messages. */
-    public String cluster() {
+    public String clusterLabel() {
         return "the cluster at " + endpoints()
                 + defaults().profile().map(name -> " (profile " + name + ")").orElse("");
     }
@@ -179,7 +179,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
      * If a listing is empty and the command runs as a user, prints a note that missing permissions may be the reason. A
      * user sees only the resources that it may describe.
      */
-    public void noteIfEmptyForUser(List<?> items) {
+    public void printPermissionHintIfEmpty(List<?> items) {
         if (items.isEmpty() && secretFile().isEmpty() && hasAdminCredentials()) {
             printNote("argosy: the list is empty, but it includes only resources for which this user has the"
                     + " describe permission. 'argosy user whoami' shows the user's permissions");
@@ -192,7 +192,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
                         "user '" + name + "' needs a secret: pass --user-secret-file or set ARGOSY_USER_SECRET_FILE"));
         try {
             String secret = UserSecretFile.read(file);
-            CommandFailure.usageIf(secret.isEmpty(), "the file with the user's secret is empty: " + file);
+            CommandFailure.throwUsageErrorIf(secret.isEmpty(), "the file with the user's secret is empty: " + file);
             return secret;
         } catch (IOException e) {
             throw CommandFailure.usage("cannot read the user's secret in " + file + ": " + FileErrorText.of(e));
@@ -237,7 +237,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         Optional<PemFiles> certificate =
                 tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
         var encryption = new ClusterConnectionConfig.Tls(
-                tls.isEnabled(), tls.isInsecure(), tls.caFile(), certificate, tls.problem());
+                tls.isEnabled(), tls.isInsecure(), tls.caFile(), certificate, tls.validationError());
         return new ClusterConnectionConfig(
                 endpoints(),
                 defaults().profile(),
@@ -255,18 +255,19 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     /** Fails with a usage error if the TLS options are inconsistent. */
     public void validateTls() {
-        CommandFailure.usageIf(tls.problem());
+        CommandFailure.throwUsageErrorIf(tls.validationError());
     }
 
     /** Schedules a reachability check after one second, so that a failing connection does not appear to hang. */
     @Override
     public void onConnecting() {
-        if (checkScheduled || !output().isTable()) {
+        if (reachabilityCheckScheduled || !output().isTable()) {
             return;
         }
-        checkScheduled = true;
+        reachabilityCheckScheduled = true;
         CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-                .execute(() -> ConnectionFailureProbe.problem(endpoints()).ifPresent(this::onRetry));
+                .execute(() ->
+                        ConnectionFailureProbe.unreachableReason(endpoints()).ifPresent(this::onRetry));
     }
 
     @Override
@@ -282,7 +283,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     public AdminClient admin(Duration time) {
         if (!hasAdminCredentials()) {
-            throw missingCredentials();
+            throw missingCredentialsFailure();
         }
         return AdminClient.open(config(), time);
     }

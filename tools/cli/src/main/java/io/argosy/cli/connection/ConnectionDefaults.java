@@ -54,7 +54,8 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
                 environment,
                 without
                         ? Optional.empty()
-                        : around.current().map(name -> around.requireProfiles().readForConnecting(name)));
+                        : around.currentProfileName()
+                                .map(name -> around.requireProfiles().readForConnecting(name)));
     }
 
     /** Returns whether the command line has {@code --endpoints} or a required {@code --admin}. */
@@ -90,7 +91,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
     }
 
     /** Names the source of an option's value: the command line, an environment variable, a profile or the default. */
-    public String origin(String option) {
+    public String valueSourceOf(String option) {
         if (ConnectionOptionDefaults.commandLineValue(command, option)
                 .filter(value -> !value.equals("false"))
                 .isPresent()) {

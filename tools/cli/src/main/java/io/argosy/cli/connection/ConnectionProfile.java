@@ -80,7 +80,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
             Map<String, String> values = new HashMap<>(
                     YamlFile.parse(file.toString(), TextFileDecoder.read(file)).valuesByKey(keys));
             values.values().removeIf(String::isBlank);
-            values.replaceAll((key, text) -> FILE_OPTIONS.contains(key) ? path(text, file, home) : text);
+            values.replaceAll((key, text) -> FILE_OPTIONS.contains(key) ? resolvePath(text, file, home) : text);
             Optional<Path> clusterDirectory =
                     Optional.ofNullable(values.remove(CLUSTER_DIR_KEY)).map(Path::of);
             return new ConnectionProfile(name, values, clusterDirectory);
@@ -96,19 +96,21 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
         }
     }
 
-    private static String path(String text, Path file, Path home) {
+    private static String resolvePath(String text, Path file, Path home) {
         return (text.startsWith("~/") ? home.resolve(text.substring(2)) : file.resolveSibling(text)).toString();
     }
 
     String yaml() {
         StringBuilder text = new StringBuilder();
-        OPTIONS.stream().filter(options::containsKey).forEach(key -> line(text, key, options.getOrDefault(key, "")));
-        clusterDirectory.ifPresent(directory -> line(text, CLUSTER_DIR_KEY, directory.toString()));
+        OPTIONS.stream()
+                .filter(options::containsKey)
+                .forEach(key -> appendYamlLine(text, key, options.getOrDefault(key, "")));
+        clusterDirectory.ifPresent(directory -> appendYamlLine(text, CLUSTER_DIR_KEY, directory.toString()));
         return text.toString();
     }
 
     /** Appends one YAML entry. Strings are quoted as JSON, which is also valid YAML. */
-    private static void line(StringBuilder text, String key, String value) {
+    private static void appendYamlLine(StringBuilder text, String key, String value) {
         text.append(key)
                 .append(": ")
                 .append(FLAGS.contains(key) ? value : new TextNode(value))

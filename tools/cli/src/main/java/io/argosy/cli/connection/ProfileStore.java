@@ -55,7 +55,7 @@ public final class ProfileStore {
 
     /** Returns the path of the profile's file, which need not exist. */
     public Path file(String name) {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 !isValidName(name),
                 "invalid profile name '" + name + "': use up to 64 letters, digits, '.', '_' and '-'. The name '"
                         + NO_PROFILE + "' is reserved");
@@ -90,7 +90,7 @@ public final class ProfileStore {
 
     private Path existingFile(String name) {
         Path file = file(name);
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 !Files.exists(file),
                 "there is no profile '" + name + "' in " + directory
                         + "; 'argosy profile list' lists the profiles, and 'argosy profile use' selects one");
@@ -112,13 +112,13 @@ public final class ProfileStore {
     }
 
     /** Returns the name of the profile that commands use by default. */
-    public Optional<String> current() {
+    public Optional<String> currentProfileName() {
         return readProfileName(SELECTED_PROFILE_FILE)
                 .or(() -> readProfileName(LOCAL_PROFILE_FILE).filter(this::isClusterRunning));
     }
 
     /** Returns the profile that would be the default if its local cluster were still running. */
-    Optional<ConnectionProfile> stoppedProfile() {
+    Optional<ConnectionProfile> profileOfStoppedCluster() {
         return readProfileName(LOCAL_PROFILE_FILE)
                 .flatMap(this::localProfile)
                 .filter(ConnectionProfile::isClusterStopped);
@@ -182,7 +182,7 @@ public final class ProfileStore {
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE)) {
             lock.lock(); // Clusters that start at the same moment must not take the same name.
-            String name = nameFor(wanted);
+            String name = chooseProfileName(wanted);
             boolean chosenHasEnded = readProfileName(SELECTED_PROFILE_FILE)
                     .filter(this::isClusterStopped)
                     .isPresent();
@@ -206,7 +206,7 @@ public final class ProfileStore {
         }
     }
 
-    private String nameFor(ConnectionProfile wanted) {
+    private String chooseProfileName(ConnectionProfile wanted) {
         List<String> names = names();
         for (String name : names) {
             if (localProfile(name).flatMap(ConnectionProfile::clusterDirectory).equals(wanted.clusterDirectory())) {

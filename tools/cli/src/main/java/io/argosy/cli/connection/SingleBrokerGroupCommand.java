@@ -20,7 +20,7 @@ public abstract class SingleBrokerGroupCommand extends ClusterClientCommand impl
     }
 
     protected Group selectGroup(AdminClient admin, BrokerGroupFanOut fanOut) {
-        return AdminClient.requireSingle(fanOut.groups(admin));
+        return AdminClient.requireSingleGroup(fanOut.groups(admin));
     }
 
     /** Validates the arguments before the cluster is contacted. */

@@ -59,8 +59,9 @@ public final class DlqCommand extends ParentCommand {
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             var rows = new CountDeadLetters(group).run(admin, fanOut);
-            rows.items().removeIf(row -> pendingOnly && row.pending().orElse(row.total()) == 0);
-            connection.output().list(rows);
+            rows.items()
+                    .removeIf(row -> pendingOnly && row.pendingRedriveCount().orElse(row.total()) == 0);
+            connection.output().printList(rows);
         }
     }
 
@@ -86,8 +87,8 @@ public final class DlqCommand extends ParentCommand {
 
         @Override
         public void run() {
-            List<ReceivedMessage> deadLetters = read();
-            CommandFailure.rejectIf(
+            List<ReceivedMessage> deadLetters = readDeadLetters();
+            CommandFailure.rejectIfPresent(
                     id != null && deadLetters.isEmpty(),
                     "consumer group " + group + " has no dead-letter message with the ID " + id);
             if (deadLetters.isEmpty() && connection.output().isTable()) {
@@ -95,14 +96,14 @@ public final class DlqCommand extends ParentCommand {
             }
             connection
                     .output()
-                    .list(
+                    .printList(
                             "DeadLetter",
                             deadLetters.stream().map(DisplayMessage::of).toList(),
                             FIELDS);
             connection.warnIfLimitReached(deadLetters.size(), "--count", count);
         }
 
-        private List<ReceivedMessage> read() {
+        private List<ReceivedMessage> readDeadLetters() {
             List<ReceivedMessage> deadLetters = new ArrayList<>();
             DeadLetterQueueReader.read(connection.config(), group, TopicBrowser.start("beginning"), deadLetter -> {
                 if (deadLetters.size() < count && (id == null || id.equalsIgnoreCase(deadLetter.messageId()))) {
@@ -130,11 +131,11 @@ public final class DlqCommand extends ParentCommand {
                                 + deadLetter.property(DeadLetterProperties.ORIGIN_QUEUE) + "/"
                                 + deadLetter.property(DeadLetterProperties.ORIGIN_OFFSET),
                         ColumnLayout.PLAIN.dropOrder(3))
-                .column("BODY", Show::body, ColumnLayout.PLAIN.wrapped())
-                .column("FAILURE", DisplayMessage::failure, ColumnLayout.SPARSE.wrapped())
+                .column("BODY", Show::formatBody, ColumnLayout.PLAIN.wrapped())
+                .column("FAILURE", DisplayMessage::failureText, ColumnLayout.SPARSE.wrapped())
                 .json(deadLetter -> deadLetter, DisplayMessage.FIELDS);
 
-        private static String body(DisplayMessage deadLetter) {
+        private static String formatBody(DisplayMessage deadLetter) {
             String body = deadLetter.body();
             return body.length() <= BODY_CHARS_MAX ? body : body.substring(0, BODY_CHARS_MAX) + "...";
         }

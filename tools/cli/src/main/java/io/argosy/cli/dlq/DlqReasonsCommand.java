@@ -29,11 +29,11 @@ final class DlqReasonsCommand extends ClusterClientCommand implements Runnable {
             names = {"-n", "--count"},
             paramLabel = "N",
             description = "Maximum number of messages to read from each queue, newest first (default: 10000)")
-    private long count = CountFailureReasons.COUNT_DEFAULT;
+    private long count = CountFailureReasons.MESSAGES_PER_QUEUE_DEFAULT;
 
     @Override
     public void run() {
-        CommandFailure.usageIf(count < 1, "--count must be 1 or more");
+        CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
         var found = new CountFailureReasons(group, count)
                 .run(connection.config(), new BrokerGroupFanOut(connection::printNote));
         long again = found.readCount()

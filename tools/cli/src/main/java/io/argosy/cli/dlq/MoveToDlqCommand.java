@@ -41,7 +41,7 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
 
     @Override
     protected void validateArgs() {
-        CommandFailure.usageIf(queue < 0 || offset < 0, "QUEUE and OFFSET must be 0 or more");
+        CommandFailure.throwUsageErrorIf(queue < 0 || offset < 0, "QUEUE and OFFSET must be 0 or more");
     }
 
     /**
@@ -52,7 +52,7 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
     protected Group selectGroup(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> places = fanOut.groupsHosting(admin, topic);
         fanOut.requireAllAvailable("may have the message");
-        return AdminClient.requireSingle(places);
+        return AdminClient.requireSingleGroup(places);
     }
 
     @Override
@@ -64,11 +64,11 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
                 .setOffset(offset)
                 .build();
         BuryMessageResponse moved = admin.request(brokerGroup, stub -> stub.buryMessage(request));
-        connection.show("DeadLetterMoved", json(moved, brokerGroup.name()), () -> text(moved));
+        connection.show("DeadLetterMoved", resultJson(moved, brokerGroup.name()), () -> resultText(moved));
     }
 
-    private ObjectNode json(BuryMessageResponse moved, String where) {
-        ObjectNode body = JsonDocuments.object()
+    private ObjectNode resultJson(BuryMessageResponse moved, String where) {
+        ObjectNode body = JsonDocuments.newObject()
                 .put("name", group)
                 .put("topic", topic)
                 .put("queueId", queue)
@@ -82,7 +82,7 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
         return body.put("brokerGroup", where);
     }
 
-    private String text(BuryMessageResponse moved) {
+    private String resultText(BuryMessageResponse moved) {
         StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
         lines.add("message " + escape(moved.getMessageId()) + " is now in the dead-letter queue of " + group);
         if (!moved.getClientId().isEmpty()) {

@@ -62,10 +62,10 @@ public final class ConsumerGroupCommand extends ParentCommand {
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             DescribeGroup.Result group = new DescribeGroup(name).run(admin, fanOut);
-            connection.show(group, () -> text(group));
+            connection.show(group, () -> formatGroup(group));
         }
 
-        private String text(DescribeGroup.Result group) {
+        private String formatGroup(DescribeGroup.Result group) {
             long deletedUnread = group.queues().stream()
                     .mapToLong(row -> row.queue().getDeletedUnread())
                     .sum();
@@ -90,17 +90,17 @@ public final class ConsumerGroupCommand extends ParentCommand {
             Set<String> notes = new LinkedHashSet<>();
             for (GroupResult<DescribeGroupResponse> part : group.results()) {
                 DescribeGroupResponse response = part.response();
-                notes.add(ConfigureGroup.text(response.getSettings()));
+                notes.add(ConfigureGroup.formatSettings(response.getSettings()));
                 if (response.hasRemotingMode()) {
-                    notes.add(GroupSettingsCommands.remotingNote(response.getSettings()));
+                    notes.add(GroupSettingsCommands.noteForRemotingConsumers(response.getSettings()));
                 }
-                if (group.conflicts().isEmpty() && !group.isBroadcasting()) {
+                if (group.memberConflicts().isEmpty() && !group.isBroadcasting()) {
                     notes.addAll(filterNotes(response.getFiltersList()));
                 }
                 response.getRefusedFiltersList().forEach(filter -> notes.add(rejectedFilterNote(filter)));
                 response.getAbsentFiltersList().forEach(filter -> notes.add(offlineFilterNote(filter)));
             }
-            group.conflicts().stream()
+            group.memberConflicts().stream()
                     .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
                     .forEach(issue -> notes.add(
                             "!! " + ControlCharEscaper.escape(issue.description() + " " + issue.suggestedFix())));

@@ -39,7 +39,7 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         confirmation.requireConfirmed(
-                connection.cluster(),
+                connection.clusterLabel(),
                 () -> "this deletes consumer group " + name + " and its offsets"
                         + (permanently
                                 ? " permanently"
@@ -56,14 +56,16 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
         if (groups.size() > 1) {
             GroupSettingsByBrokerGroup.requireNoConsumers(admin, fanOut, groups, name, "so nothing was deleted");
         }
-        var done = fanOut.send(admin, groups, stub -> stub.deleteGroup(request));
+        var done = fanOut.sendChange(admin, groups, stub -> stub.deleteGroup(request));
         long untilMillis = done.stream()
                 .mapToLong(part -> part.response().getUntilMillis())
                 .min()
                 .orElse(0);
-        ObjectNode body = JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done));
+        ObjectNode body = JsonDocuments.newObject()
+                .put("name", name)
+                .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(done));
         if (untilMillis != 0) {
-            body.put("until", DeletedResource.time(untilMillis).toString());
+            body.put("until", DeletedResource.toInstant(untilMillis).toString());
         }
         connection.showText(
                 "ConsumerGroupDeleted",

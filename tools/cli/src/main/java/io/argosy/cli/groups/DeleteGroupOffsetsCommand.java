@@ -33,7 +33,7 @@ final class DeleteGroupOffsetsCommand extends ClusterChangeCommand {
     @Override
     protected ClusterChange change() {
         confirmation.requireConfirmed(
-                connection.cluster(),
+                connection.clusterLabel(),
                 () -> "this deletes the offsets of consumer group " + name + " for topic " + topic);
         return new DeleteGroupOffsets(name, topic);
     }

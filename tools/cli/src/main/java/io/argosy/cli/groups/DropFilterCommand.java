@@ -43,7 +43,7 @@ final class DropFilterCommand extends MultiBrokerGroupCommand {
     @Override
     protected void validateArgs() {
         confirmation.requireConfirmed(
-                connection.cluster(),
+                connection.clusterLabel(),
                 () -> "consumer group " + name
                         + " will never receive the pending messages that match only this filter");
     }
@@ -55,14 +55,14 @@ final class DropFilterCommand extends MultiBrokerGroupCommand {
                 .setTopic(topic)
                 .setExpression(filter)
                 .build();
-        var done = fanOut.send(admin, fanOut.groups(admin), stub -> stub.dropFilter(request));
+        var done = fanOut.sendChange(admin, fanOut.groups(admin), stub -> stub.dropFilter(request));
         connection.showText(
                 "FilterDropped",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("name", name)
                         .put("topic", topic)
                         .put("expression", filter)
-                        .put("brokerGroup", BrokerGroupFanOut.names(done)),
+                        .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(done)),
                 "dropped filter " + filter + " of consumer group " + name + " in topic " + topic);
     }
 }

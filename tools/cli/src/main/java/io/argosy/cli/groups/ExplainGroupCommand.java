@@ -71,17 +71,17 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
                     + " reach this age (default: 15m)")
     private Duration lagThreshold = Duration.ofSeconds((long) AlertThreshold.GROUP_LAG_SECONDS.value());
 
-    private record LagSample(long nanos, AggregatedGroupStats stats) {}
+    private record LagSample(long sampledAtNanos, AggregatedGroupStats stats) {}
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
+        CommandFailure.throwUsageErrorIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
         try (AdminClient admin = connection.admin()) {
             var described = runQuery(admin, new DescribeGroup(name)).mergedResponse();
             List<Group> groups = admin.groups();
-            LagSample first = sample(admin, groups);
+            LagSample first = sampleLag(admin, groups);
             Sleeper.sleep(first.stats.hasStats() ? sampleInterval : Duration.ZERO);
-            LagSample second = sample(admin, groups);
+            LagSample second = sampleLag(admin, groups);
             if (!second.stats.hasStats()) {
                 throw CommandFailure.failed(
                         "the brokers did not report consumer lag. Either there is no leader, or the brokers run an"
@@ -92,9 +92,9 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
             List<HealthIssue> clusterIssues = new ArrayList<>();
             groups.forEach(brokerGroup -> clusterIssues.addAll(leaderIssues(admin, brokerGroup)));
             GroupMeasurements measurements = GroupMeasurements.fromSamples(
-                            name, first.stats, second.stats, (second.nanos - first.nanos) / 1e9)
+                            name, first.stats, second.stats, (second.sampledAtNanos - first.sampledAtNanos) / 1e9)
                     .withDetails(ListClients.disconnectedConsumers(clients), described);
-            return show(
+            return printDiagnosis(
                     ConsumerGroupHealthRules.explain(
                             measurements, CountDeadLetters.totalsByGroup(deadLetters), clusterIssues),
                     timeUntilLagging(measurements, lagThreshold));
@@ -120,7 +120,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
                 admin.describeIfPermitted(brokerGroup).stream().toList());
     }
 
-    private LagSample sample(AdminClient admin, List<Group> groups) {
+    private LagSample sampleLag(AdminClient admin, List<Group> groups) {
         List<GroupStatsSample> rows = new ArrayList<>();
         admin.inParallel(
                         groups,
@@ -141,17 +141,17 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
                 .findFirst();
     }
 
-    private int show(List<HealthIssue> reasons, Optional<Duration> lateIn) {
+    private int printDiagnosis(List<HealthIssue> reasons, Optional<Duration> lateIn) {
         Optional<Instant> lateAt = lateIn.map(Instant.now().truncatedTo(ChronoUnit.SECONDS)::plus);
-        boolean wrong = reasons.stream().anyMatch(reason -> reason.kind().level() == Severity.WRONG);
-        ObjectNode body = JsonDocuments.object().put("name", name);
+        boolean wrong = reasons.stream().anyMatch(reason -> reason.kind().severity() == Severity.WRONG);
+        ObjectNode body = JsonDocuments.newObject().put("name", name);
         lateAt.ifPresent(at -> body.put("lateAt", at.toString()));
         var list = body.putArray("reasons");
         reasons.forEach(reason -> list.add(reason.json()));
         connection.show("ConsumerGroupExplanation", body, () -> {
             StringJoiner lines = new StringJoiner(System.lineSeparator(), "", System.lineSeparator());
             for (HealthIssue reason : reasons) {
-                lines.add((reason.kind().level() == Severity.WRONG ? "!! " : "")
+                lines.add((reason.kind().severity() == Severity.WRONG ? "!! " : "")
                         + ControlCharEscaper.escape(reason.description()));
                 if (!reason.suggestedFix().isEmpty()) {
                     lines.add("   " + ControlCharEscaper.escape(reason.suggestedFix()));

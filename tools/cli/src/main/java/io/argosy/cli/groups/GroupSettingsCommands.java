@@ -42,11 +42,11 @@ final class GroupSettingsCommands {
         String name = "";
 
         /** Builds the settings change from the command-line options. */
-        abstract ConfigureGroupRequest.Builder request();
+        abstract ConfigureGroupRequest.Builder buildRequest();
 
         @Override
         protected ClusterChange change() {
-            return new ConfigureGroup(request().setName(name).build());
+            return new ConfigureGroup(buildRequest().setName(name).build());
         }
     }
 
@@ -66,14 +66,14 @@ final class GroupSettingsCommands {
                 split = ",",
                 description = "Retry delay after each failed attempt, such as 1s,10s,1m. The last delay applies to all"
                         + " further attempts. Use 0s to restore the default")
-        private List<Duration> delays = new ArrayList<>();
+        private List<Duration> retryDelays = new ArrayList<>();
 
         @Option(
                 names = "--from",
                 paramLabel = "WHERE",
                 description = "Where the consumer group starts in a topic that it has not read before: earliest or"
                         + " latest (default: earliest)")
-        private @Nullable String from;
+        private @Nullable String startPosition;
 
         @Option(
                 names = "--keep-filters",
@@ -81,7 +81,7 @@ final class GroupSettingsCommands {
                 description = "How long the broker remembers a filter after the last consumer with that filter goes"
                         + " offline. During this time, matching messages wait for such a consumer. Use 0s to restore"
                         + " the default (1d)")
-        private @Nullable Duration keepFilters;
+        private @Nullable Duration filterRetention;
 
         @Option(
                 names = "--if-all-fail",
@@ -91,7 +91,7 @@ final class GroupSettingsCommands {
                         + " every 10 seconds, and no message is dead-lettered. With 'continue', it keeps retrying and"
                         + " dead-lettering as usual. The value 'default' selects 'wait', unless you have set"
                         + " --attempts for the consumer group")
-        private @Nullable String ifAllFail;
+        private @Nullable String allDeliveriesFailPolicy;
 
         @Option(
                 names = "--ack-timeout",
@@ -103,33 +103,34 @@ final class GroupSettingsCommands {
                                 + " topics)")
         private @Nullable String ackTimeout;
 
-        ConfigureGroupRequest.Builder request() {
+        ConfigureGroupRequest.Builder buildRequest() {
             ConfigureGroupRequest.Builder request = ConfigureGroupRequest.newBuilder();
             if (attempts != null) {
-                CommandFailure.usageIf(attempts < 0, "--attempts must be 1 or more");
+                CommandFailure.throwUsageErrorIf(attempts < 0, "--attempts must be 1 or more");
                 request.setAttempts(attempts);
             }
-            if (!delays.isEmpty()) {
+            if (!retryDelays.isEmpty()) {
                 Delays.Builder wanted = Delays.newBuilder();
-                if (!delays.equals(List.of(Duration.ZERO))) {
-                    delays.forEach(delay -> wanted.addMillis(delay.toMillis()));
+                if (!retryDelays.equals(List.of(Duration.ZERO))) {
+                    retryDelays.forEach(delay -> wanted.addMillis(delay.toMillis()));
                 }
                 request.setDelays(wanted);
             }
-            if (from != null) {
-                CommandFailure.usageIf(
-                        !from.equals("earliest") && !from.equals("latest"),
-                        "invalid --from '" + from + "': use earliest or latest");
-                request.setStartsAtEnd(from.equals("latest"));
+            if (startPosition != null) {
+                CommandFailure.throwUsageErrorIf(
+                        !startPosition.equals("earliest") && !startPosition.equals("latest"),
+                        "invalid --from '" + startPosition + "': use earliest or latest");
+                request.setStartsAtEnd(startPosition.equals("latest"));
             }
-            if (keepFilters != null) {
-                request.setKeepFiltersMillis(keepFilters.toMillis());
+            if (filterRetention != null) {
+                request.setKeepFiltersMillis(filterRetention.toMillis());
             }
-            if (ifAllFail != null) {
-                CommandFailure.usageIf(
-                        !IF_ALL_FAIL.containsKey(ifAllFail),
-                        "invalid --if-all-fail '" + ifAllFail + "': use wait, continue or default");
-                request.setIfAllFail(IF_ALL_FAIL.getOrDefault(ifAllFail, IfAllFail.IF_ALL_FAIL_UNSPECIFIED));
+            if (allDeliveriesFailPolicy != null) {
+                CommandFailure.throwUsageErrorIf(
+                        !IF_ALL_FAIL.containsKey(allDeliveriesFailPolicy),
+                        "invalid --if-all-fail '" + allDeliveriesFailPolicy + "': use wait, continue or default");
+                request.setIfAllFail(
+                        IF_ALL_FAIL.getOrDefault(allDeliveriesFailPolicy, IfAllFail.IF_ALL_FAIL_UNSPECIFIED));
             }
             if (ackTimeout != null) {
                 request.setAckTimeoutMillis(ackTimeoutMillis(ackTimeout));
@@ -140,7 +141,7 @@ final class GroupSettingsCommands {
         /** Parses {@code --ack-timeout}, with 0 for "default". Only the broker validates the range. */
         private static long ackTimeoutMillis(String text) {
             Optional<Duration> timeout = text.equals("default") ? Optional.of(Duration.ZERO) : Durations.parse(text);
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     timeout.isEmpty(),
                     "invalid --ack-timeout '" + text + "': use a duration from 30s to 3h, or 'default'");
             return timeout.orElseThrow().toMillis();
@@ -163,8 +164,8 @@ final class GroupSettingsCommands {
         private final SettingsOptions settings = new SettingsOptions();
 
         @Override
-        ConfigureGroupRequest.Builder request() {
-            return settings.request().setCreate(true);
+        ConfigureGroupRequest.Builder buildRequest() {
+            return settings.buildRequest().setCreate(true);
         }
     }
 
@@ -180,9 +181,9 @@ final class GroupSettingsCommands {
         private final SettingsOptions settings = new SettingsOptions();
 
         @Override
-        ConfigureGroupRequest.Builder request() {
-            ConfigureGroupRequest.Builder request = settings.request();
-            CommandFailure.usageIf(
+        ConfigureGroupRequest.Builder buildRequest() {
+            ConfigureGroupRequest.Builder request = settings.buildRequest();
+            CommandFailure.throwUsageErrorIf(
                     request.build().equals(ConfigureGroupRequest.getDefaultInstance()),
                     "nothing to change: specify --attempts, --delays, --from, --keep-filters, --if-all-fail or --ack-timeout");
             return request;
@@ -202,7 +203,7 @@ final class GroupSettingsCommands {
                 paramLabel = "DURATION",
                 required = true,
                 description = "Duration of the pause, such as 10m")
-        private Duration time = Duration.ZERO;
+        private Duration duration = Duration.ZERO;
 
         @Option(
                 names = "--reason",
@@ -211,8 +212,8 @@ final class GroupSettingsCommands {
         private String reason = "";
 
         @Override
-        ConfigureGroupRequest.Builder request() {
-            return ConfigureGroup.pause(time, reason);
+        ConfigureGroupRequest.Builder buildRequest() {
+            return ConfigureGroup.pauseRequest(duration, reason);
         }
     }
 
@@ -222,7 +223,7 @@ final class GroupSettingsCommands {
             footer = "argosy group resume billing")
     static final class Resume extends Configure {
         @Override
-        ConfigureGroupRequest.Builder request() {
+        ConfigureGroupRequest.Builder buildRequest() {
             return ConfigureGroupRequest.newBuilder().setPauseMillis(0);
         }
     }
@@ -232,7 +233,7 @@ final class GroupSettingsCommands {
      * (older TCP) protocol. The note includes the delivery attempts and retry delays unless an operator has set them
      * explicitly.
      */
-    static String remotingNote(GroupSettingsInfo settings) {
+    static String noteForRemotingConsumers(GroupSettingsInfo settings) {
         return "these settings do not apply to remoting consumers: "
                 + (settings.getOwn().getAttempts() == 0
                         ? "the default attempts (each client sets its own limit), "

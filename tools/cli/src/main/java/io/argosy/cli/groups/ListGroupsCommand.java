@@ -97,52 +97,55 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
     @Option(
             names = "--deleted",
             description = "List the deleted consumer groups that can be restored, most recently deleted first")
-    private boolean deleted;
+    private boolean listDeleted;
 
     /** The statistics of the previous query, from which arrival and consumption rates are computed. */
     private Map<GroupKey, GroupStatsSample> previousSamples = Map.of();
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 lagThreshold != null && lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
-        CommandFailure.usageIf(
-                deleted && (watch || order != null || lagThreshold != null),
+        CommandFailure.throwUsageErrorIf(
+                listDeleted && (watch || order != null || lagThreshold != null),
                 "--deleted cannot be combined with --watch, --sort or --lag-threshold");
         try (AdminClient admin = connection.admin()) {
             if (watch) {
                 Optional<TerminalScreen> screen = connection.screen();
-                return new WatchLoop(connection).watch(() -> refresh(admin, screen));
+                return new WatchLoop(connection).watch(() -> fetchAndPreparePrint(admin, screen));
             }
             if (lagThreshold != null) {
-                rows(admin, brokerGroup.fanOut(ignoredWarning -> {}));
+                fetchRows(admin, brokerGroup.fanOut(ignoredWarning -> {}));
                 Sleeper.sleep(ExplainGroupCommand.SAMPLE_INTERVAL);
             }
             BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
-            if (deleted) {
-                connection.output().list(new ListDeletedResources(DeletedResource.Kind.GROUP).run(admin, fanOut));
+            if (listDeleted) {
+                connection.output().printList(new ListDeletedResources(DeletedResource.Kind.GROUP).run(admin, fanOut));
                 return fanOut.exitCode();
             }
-            List<GroupStatsSample> rows = rows(admin, fanOut);
+            List<GroupStatsSample> rows = fetchRows(admin, fanOut);
             print(rows);
-            connection.noteIfEmptyForUser(rows);
+            connection.printPermissionHintIfEmpty(rows);
             return fanOut.exitCode();
         }
     }
 
-    private Runnable refresh(AdminClient admin, Optional<TerminalScreen> screen) {
+    private Runnable fetchAndPreparePrint(AdminClient admin, Optional<TerminalScreen> screen) {
         if (screen.isEmpty()) {
-            List<GroupStatsSample> rows = rows(admin, brokerGroup.fanOut(connection::printNote));
+            List<GroupStatsSample> rows = fetchRows(admin, brokerGroup.fanOut(connection::printNote));
             return () -> print(rows);
         }
         // Show warnings below the table as part of the screen. If they were printed separately, the next redraw would
         // erase them.
         List<String> lines = new ArrayList<>();
-        lines.add(0, TerminalTable.of(ListGroups.FIELDS, withoutInternal(rows(admin, brokerGroup.fanOut(lines::add)))));
+        lines.add(
+                0,
+                TerminalTable.of(
+                        ListGroups.FIELDS, withoutInternalGroups(fetchRows(admin, brokerGroup.fanOut(lines::add)))));
         return () -> screen.get().show(String.join(System.lineSeparator(), lines));
     }
 
-    private List<GroupStatsSample> rows(AdminClient admin, BrokerGroupFanOut fanOut) {
+    private List<GroupStatsSample> fetchRows(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<GroupStatsSample> rows = new ArrayList<>();
         Map<GroupKey, GroupStatsSample> seen = new HashMap<>();
         for (GroupStatsSample row : new ListGroups().run(admin, fanOut).items()) {
@@ -178,11 +181,14 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
     private void print(List<GroupStatsSample> rows) {
         connection
                 .output()
-                .list("ConsumerGroup", connection.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
+                .printList(
+                        "ConsumerGroup",
+                        connection.output().isTable() ? withoutInternalGroups(rows) : rows,
+                        ListGroups.FIELDS);
     }
 
     /** Removes the internal consumer groups of redrives, because their lag would mislead the user. */
-    private static List<GroupStatsSample> withoutInternal(List<GroupStatsSample> rows) {
+    private static List<GroupStatsSample> withoutInternalGroups(List<GroupStatsSample> rows) {
         return rows.stream()
                 .filter(row -> !row.name().startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();

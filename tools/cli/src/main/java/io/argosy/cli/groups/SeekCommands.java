@@ -37,20 +37,20 @@ final class SeekCommands {
         @Option(names = "--to-latest", description = "Reset to the end of each queue, skipping all existing messages")
         private boolean latest;
 
-        SeekGroupRequest.Builder request() {
+        SeekGroupRequest.Builder buildRequest() {
             SeekGroupRequest.Builder request = SeekGroupRequest.newBuilder();
             if (time != null) {
                 String wanted = time;
                 Instant at = TimeArgumentParser.of(wanted)
                         .orElseThrow(() -> CommandFailure.usage(
                                 "invalid --to-time " + wanted + ": use a time such as " + TimeArgumentParser.EXAMPLES));
-                CommandFailure.usageIf(
+                CommandFailure.throwUsageErrorIf(
                         at.isAfter(Instant.now()),
                         "--to-time " + wanted + " is in the future; use --to-latest to skip all messages");
                 return request.setTimeMillis(at.toEpochMilli());
             }
             if (offset != null) {
-                CommandFailure.usageIf(offset < 0, "--to-offset must be 0 or more");
+                CommandFailure.throwUsageErrorIf(offset < 0, "--to-offset must be 0 or more");
                 return request.setOffset(offset);
             }
             return request.setEarliest(earliest && !latest);
@@ -70,12 +70,15 @@ final class SeekCommands {
         private boolean dryRun;
 
         /** Builds a request with the target position from the command-line options. */
-        abstract SeekGroupRequest.Builder request();
+        abstract SeekGroupRequest.Builder buildRequest();
 
         @Override
         protected ClusterChange change() {
-            return new ResetGroupOffsets(
-                    request().setGroup(group).setTopic(topic).setDryRun(dryRun).build());
+            return new ResetGroupOffsets(buildRequest()
+                    .setGroup(group)
+                    .setTopic(topic)
+                    .setDryRun(dryRun)
+                    .build());
         }
     }
 
@@ -100,8 +103,8 @@ final class SeekCommands {
         private @Nullable Integer queue;
 
         @Override
-        SeekGroupRequest.Builder request() {
-            SeekGroupRequest.Builder request = target.request();
+        SeekGroupRequest.Builder buildRequest() {
+            SeekGroupRequest.Builder request = target.buildRequest();
             return queue == null ? request : request.setQueueId(queue);
         }
     }
@@ -117,11 +120,11 @@ final class SeekCommands {
                 paramLabel = "DURATION",
                 required = true,
                 description = "Skip messages older than this, such as 1h")
-        private Duration age = Duration.ZERO;
+        private Duration olderThan = Duration.ZERO;
 
         @Override
-        SeekGroupRequest.Builder request() {
-            return ResetGroupOffsets.skipOlderThan(age);
+        SeekGroupRequest.Builder buildRequest() {
+            return ResetGroupOffsets.skipOlderThan(olderThan);
         }
     }
 }

@@ -9,8 +9,8 @@ final class BinaryBodyWarning {
     private boolean printed;
 
     /** Checks a message whose body is printed as text. */
-    void check(DisplayMessage message, OutputOptions options) {
-        if (!printed && message.content().text().isEmpty() && !options.isTerminal()) {
+    void warnIfBinary(DisplayMessage message, OutputOptions options) {
+        if (!printed && message.content().bodyText().isEmpty() && !options.isTerminal()) {
             printed = true;
             options.printNote("argosy: the output omits bodies that are not UTF-8 text. To export them, use -o jsonl");
         }

@@ -40,10 +40,10 @@ final class BulkMessageSender {
     private static final int FAILURES_MAX = 1000;
 
     /** The maximum number of line ranges, such as 3-7, that the text report lists as failed. */
-    private static final int RANGES_SHOWN = 20;
+    private static final int LINE_RANGES_SHOWN = 20;
 
     /** How long {@link #stop} waits for the responses to in-flight sends. */
-    private static final long STOP_SECONDS = 5;
+    private static final long STOP_TIMEOUT_SECONDS = 5;
 
     interface BodySource {
         /** Returns the next line, or empty at the end of the input. */
@@ -52,8 +52,8 @@ final class BulkMessageSender {
 
     private record FailedSend(long ordinal, long line, Throwable cause) {}
 
-    private final LongAdder acknowledged = new LongAdder();
-    private final LongAdder failed = new LongAdder();
+    private final LongAdder acknowledgedCount = new LongAdder();
+    private final LongAdder failedCount = new LongAdder();
     private final AtomicReference<@Nullable FailedSend> firstFailure = new AtomicReference<>();
     /** Stays small, because sending stops after {@link #FAILURES_MAX} failures. */
     private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
@@ -96,7 +96,7 @@ final class BulkMessageSender {
                 CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
                 var unused = outcome.whenComplete((receipt, failure) -> {
                     if (failure == null) {
-                        acknowledged.increment();
+                        acknowledgedCount.increment();
                         progress.add(1);
                     } else {
                         failed(new FailedSend(ordinal, line.number(), cause(failure)));
@@ -104,7 +104,7 @@ final class BulkMessageSender {
                 });
                 if (outcome.isCompletedExceptionally() && isOutage(outcome)) {
                     stopReason = "the cluster is not accepting messages";
-                } else if (failed.sum() >= FAILURES_MAX) {
+                } else if (failedCount.sum() >= FAILURES_MAX) {
                     stopReason = "too many messages failed";
                 }
                 next = bodies.next();
@@ -119,7 +119,7 @@ final class BulkMessageSender {
             Producer producer, Function<byte[], Message> messages, Line line) {
         Message message;
         try {
-            message = message(messages, line);
+            message = buildMessage(messages, line);
         } catch (CommandFailure e) {
             return CompletableFuture.failedFuture(e); // An invalid line fails only its own message.
         }
@@ -131,7 +131,7 @@ final class BulkMessageSender {
      *
      * @throws CommandFailure if the line is too long or invalid
      */
-    static Message message(Function<byte[], Message> messages, Line line) {
+    static Message buildMessage(Function<byte[], Message> messages, Line line) {
         if (line.isTooLong()) {
             throw CommandFailure.usage("the line has " + TextFormatting.number(line.sizeBytes())
                     + " bytes, but the maximum message size is " + TextFormatting.number(line.bytes().length));
@@ -144,7 +144,7 @@ final class BulkMessageSender {
     }
 
     private void failed(FailedSend failure) {
-        failed.increment();
+        failedCount.increment();
         failedLines.add(failure.line());
         firstFailure.accumulateAndGet(
                 failure, (first, other) -> first == null || other.ordinal() < first.ordinal() ? other : first);
@@ -156,8 +156,8 @@ final class BulkMessageSender {
                 .getNow(false);
     }
 
-    long acknowledged() {
-        return acknowledged.sum();
+    long acknowledgedCount() {
+        return acknowledgedCount.sum();
     }
 
     /** Returns the error of the first failed message, if it came from the broker or the client library. */
@@ -167,10 +167,10 @@ final class BulkMessageSender {
     }
 
     int exitCode() {
-        if (failed.sum() == 0 && stopReason.isEmpty()) {
+        if (failedCount.sum() == 0 && stopReason.isEmpty()) {
             return CliExitCodes.OK;
         }
-        return acknowledged() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
+        return acknowledgedCount() == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }
 
     /** Describes the unsent messages and how to resend them. Empty if all messages were sent. */
@@ -181,15 +181,15 @@ final class BulkMessageSender {
         }
         StringBuilder text = new StringBuilder();
         if (first != null) {
-            text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.count(sentCount, "message")
+            text.append(TextFormatting.number(failedCount.sum()) + " of " + TextFormatting.count(sentCount, "message")
                     + " failed, the first"
                     + (hasLineNumbers ? " at line " + TextFormatting.number(first.line()) : "") + ": "
                     + first.cause().getMessage());
         }
         if (stopReason.isEmpty()) {
             text.append(
-                    hasLineNumbers && acknowledged() > 0
-                            ? ". All other lines were sent; resend only those that failed: " + failedRanges()
+                    hasLineNumbers && acknowledgedCount() > 0
+                            ? ". All other lines were sent; resend only those that failed: " + failedLineRanges()
                             : "");
         } else {
             text.append(text.isEmpty() ? "" : ". ").append("Stopped: " + stopReason + ". " + resumeHint());
@@ -197,15 +197,15 @@ final class BulkMessageSender {
         return Optional.of(text.toString());
     }
 
-    private String failedRanges() {
-        List<String> lines = ranges(failedLines);
-        return lines.size() <= RANGES_SHOWN
+    private String failedLineRanges() {
+        List<String> lines = toLineRanges(failedLines);
+        return lines.size() <= LINE_RANGES_SHOWN
                 ? String.join(", ", lines)
-                : String.join(", ", lines.subList(0, RANGES_SHOWN)) + " and others, which -o json lists";
+                : String.join(", ", lines.subList(0, LINE_RANGES_SHOWN)) + " and others, which -o json lists";
     }
 
     /** Merges consecutive line numbers into ranges, such as {@code 3-7}. */
-    static List<String> ranges(NavigableSet<Long> lines) {
+    static List<String> toLineRanges(NavigableSet<Long> lines) {
         List<String> ranges = new ArrayList<>();
         for (Iterator<Long> next = lines.iterator(); next.hasNext(); ) {
             long first = next.next();
@@ -227,7 +227,7 @@ final class BulkMessageSender {
     String stop(Producer producer) {
         stopped = true;
         try {
-            CompletableFuture.runAsync(producer::flush).get(STOP_SECONDS, TimeUnit.SECONDS);
+            CompletableFuture.runAsync(producer::flush).get(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             // The report lists the unfinished sends as having an unknown outcome.
         } catch (InterruptedException e) {
@@ -237,8 +237,8 @@ final class BulkMessageSender {
     }
 
     private String resumeHint() {
-        long unknown = sentCount - acknowledged() - failed.sum();
-        String done = TextFormatting.countWithVerb(acknowledged(), "message") + " sent and acknowledged"
+        long unknown = sentCount - acknowledgedCount() - failedCount.sum();
+        String done = TextFormatting.countWithVerb(acknowledgedCount(), "message") + " sent and acknowledged"
                 + (unknown > 0 ? ", the outcome of " + TextFormatting.number(unknown) + " is unknown" : "") + ".";
         if (!hasLineNumbers || unknown > 0) {
             return done;
@@ -247,25 +247,25 @@ final class BulkMessageSender {
         if (first == null) {
             return done + " To resume: --skip-lines " + lastLine;
         }
-        long again = acknowledged() - (first.ordinal() - 1);
+        long again = acknowledgedCount() - (first.ordinal() - 1);
         return done + " To resume: --skip-lines " + (first.line() - 1)
                 + (again > 0 ? ", which sends " + TextFormatting.number(again) + " of them again" : "");
     }
 
-    void report(ResultPrinter output, String topic, ProgressLine progress) {
-        ObjectNode body = JsonDocuments.object()
+    void printReport(ResultPrinter output, String topic, ProgressLine progress) {
+        ObjectNode body = JsonDocuments.newObject()
                 .put("topic", topic)
                 .put("sent", sentCount)
-                .put("acknowledged", acknowledged())
-                .put("failed", failed.sum())
+                .put("acknowledged", acknowledgedCount())
+                .put("failed", failedCount.sum())
                 .put("millis", progress.elapsed().toMillis())
-                .put("perSecond", Math.round(progress.perSecond()));
+                .put("perSecond", Math.round(progress.ratePerSecond()));
         if (hasLineNumbers) {
             body.put("lines", lastLine);
             FailedSend first = firstFailure.get();
             if (first != null) {
                 body.put("firstFailedLine", first.line());
-                ranges(failedLines).forEach(body.putArray("failedLines")::add);
+                toLineRanges(failedLines).forEach(body.putArray("failedLines")::add);
             }
         }
         output.printOne(
@@ -274,9 +274,9 @@ final class BulkMessageSender {
                 () -> TextFormatting.format(
                         "sent %,d, acknowledged %,d, failed %,d in %.1f s (%,.0f/s)%n",
                         sentCount,
-                        acknowledged(),
-                        failed.sum(),
+                        acknowledgedCount(),
+                        failedCount.sum(),
                         progress.elapsed().toMillis() / 1000.0,
-                        progress.perSecond()));
+                        progress.ratePerSecond()));
     }
 }

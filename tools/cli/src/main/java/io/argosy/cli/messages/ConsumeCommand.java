@@ -53,22 +53,22 @@ import picocli.CommandLine.Parameters;
 public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
 
     /** An idle command stops checking whether the consumer group is paused if one check takes longer than this. */
-    private static final long PAUSE_RESPONSE_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long SLOW_PAUSE_CHECK_NANOS = Duration.ofSeconds(3).toNanos();
 
     /** A small batch size, because messages that are received but not printed must be returned to the broker. */
     private static final int BATCH_SIZE_MAX = 32;
 
-    private static final int RECEIVE_MAX_QUIET = 256;
+    private static final int QUIET_BATCH_SIZE_MAX = 256;
     /** The maximum long-poll time of one request. */
     private static final Duration POLL_TIMEOUT_MAX = Duration.ofSeconds(10);
     /** A short long-poll time for {@code --until-end}, which exits once no more messages arrive. */
-    private static final Duration POLL_AT_END = Duration.ofMillis(500);
+    private static final Duration POLL_TIMEOUT_AT_END = Duration.ofMillis(500);
 
     /**
      * The long-poll time if the topic spans several broker groups. It is short, because one request waits at only one
      * broker group while the others may have messages.
      */
-    private static final Duration POLL_MULTI_GROUP = Duration.ofSeconds(1);
+    private static final Duration MULTI_GROUP_POLL_TIMEOUT = Duration.ofSeconds(1);
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic")
     private String topic = "";
@@ -97,7 +97,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             description =
                     "Stop when no message has arrived for this long, such as 5s. Without --idle, the command waits"
                             + " indefinitely, or for as long as --timeout if you pass that option")
-    private @Nullable Duration idle;
+    private @Nullable Duration idleTimeout;
 
     @Option(
             names = "--until-end",
@@ -119,7 +119,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             description = "Where to start when reading without --group. Use 'beginning' (default), 'end', an offset,"
                     + " or -N for the last N messages of each queue. You can also use a time, such as "
                     + TimeArgumentParser.EXAMPLES)
-    private @Nullable String from;
+    private @Nullable String startPosition;
 
     @Option(names = "--queue", paramLabel = "N", description = "Read only this queue. Cannot be combined with --group")
     private @Nullable Integer queue;
@@ -135,8 +135,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private long consumedCount;
     private long lastMessageNanos;
-    /** Turned off once a check takes longer than {@link #PAUSE_RESPONSE_NANOS}. */
-    private boolean checksPause = true;
+    /** Turned off once a check takes longer than {@link #SLOW_PAUSE_CHECK_NANOS}. */
+    private boolean checksIfGroupPaused = true;
 
     /** The latest notice that the consumer group is paused, or empty if it was not paused when last asked. */
     private Optional<String> pauseNotice = Optional.empty();
@@ -144,16 +144,16 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     @Override
     public Integer call() {
         connection.namespace(namespace);
-        CommandFailure.usageIf(count < 1, "--count must be 1 or more");
-        CommandFailure.usageIf(
-                group != null && (from != null || queue != null),
-                (from != null ? "--from" : "--queue")
+        CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
+        CommandFailure.throwUsageErrorIf(
+                group != null && (startPosition != null || queue != null),
+                (startPosition != null ? "--from" : "--queue")
                         + " cannot be combined with --group, because a consumer group continues from its committed offsets in"
                         + " all queues. To change the offsets, use 'argosy group seek'");
-        TopicBrowser.StartPosition start = TopicBrowser.start(from == null ? "beginning" : from);
+        TopicBrowser.StartPosition start = TopicBrowser.start(startPosition == null ? "beginning" : startPosition);
         try (RetryingClusterClient client = connection.config().client(requestTimeout());
                 ProgressLine progress =
-                        new ProgressLine("messages", quiet ? connection.progress() : Optional.empty())) {
+                        new ProgressLine("messages", quiet ? connection.progressWriter() : Optional.empty())) {
             // The sink prints a message, and returns false if the output could not be written.
             Predicate<ReceivedMessage> sink = quiet
                     ? message -> true
@@ -170,7 +170,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             if (group != null) {
                 receive(client, group, counting);
             } else {
-                read(client, start, counting);
+                browseTopic(client, start, counting);
             }
         } catch (ArgosyException.Refused e) {
             throw MissingTopicErrors.explain(e, topic, connection.config());
@@ -178,7 +178,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         if (quiet) {
             connection.show(
                     "ConsumeReport",
-                    JsonDocuments.object().put("topic", topic).put("messages", consumedCount),
+                    JsonDocuments.newObject().put("topic", topic).put("messages", consumedCount),
                     () -> TextFormatting.count(consumedCount, "message") + System.lineSeparator());
         }
         if (count == Long.MAX_VALUE || consumedCount >= count) {
@@ -197,8 +197,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         // forever.
         long unused = client.request(asked -> TopicBrowser.firstOffset(asked, queues.get(0)));
         long brokerGroups = TopicBrowser.brokerGroupCount(client, topic);
-        Duration await =
-                brokerGroups > 1 && pollTimeout().compareTo(POLL_MULTI_GROUP) > 0 ? POLL_MULTI_GROUP : pollTimeout();
+        Duration await = brokerGroups > 1 && pollTimeout().compareTo(MULTI_GROUP_POLL_TIMEOUT) > 0
+                ? MULTI_GROUP_POLL_TIMEOUT
+                : pollTimeout();
         try (SimpleConsumer consumer = client.simpleConsumer(name)
                         .subscribe(topic, filter())
                         .awaitDuration(await)
@@ -211,7 +212,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             int emptyInARow = 0;
             while (consumedCount < count && !stop.isRequested()) {
                 int wanted = (int) Math.min(batch, count - consumedCount);
-                batch = Math.min(batch * 2, quiet ? RECEIVE_MAX_QUIET : BATCH_SIZE_MAX);
+                batch = Math.min(batch * 2, quiet ? QUIET_BATCH_SIZE_MAX : BATCH_SIZE_MAX);
                 List<ReceivedMessage> messages = receive(client, consumer, wanted, await, stop);
                 if (messages.isEmpty()) {
                     // Each receive asks only one broker group, so the topic is empty only after one empty response per
@@ -219,7 +220,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     boolean nothing = ++emptyInARow >= brokerGroups;
                     boolean ends = nothing && (untilEnd || isIdle());
                     if (emptyInARow == brokerGroups || ends) {
-                        reportPause(name);
+                        reportIfGroupPaused(name);
                     }
                     if (ends) {
                         return;
@@ -247,13 +248,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     }
 
     /** Tells the user if the consumer group is paused, because the topic would otherwise look empty. */
-    private void reportPause(String name) {
-        if (!checksPause) {
+    private void reportIfGroupPaused(String name) {
+        if (!checksIfGroupPaused) {
             return;
         }
         long startNanos = System.nanoTime();
         Optional<String> now = GroupPauseCheck.pauseNotice(connection, name);
-        checksPause = System.nanoTime() - startNanos < PAUSE_RESPONSE_NANOS;
+        checksIfGroupPaused = System.nanoTime() - startNanos < SLOW_PAUSE_CHECK_NANOS;
         now.filter(text -> !now.equals(pauseNotice)).ifPresent(connection::printNote);
         pauseNotice = now;
     }
@@ -284,10 +285,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     // --- reading without a consumer group
 
-    private void read(RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
+    private void browseTopic(
+            RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
         try (TopicBrowser browser = new TopicBrowser(client, topic, Set.copyOf(tags), start, queue)) {
             lastMessageNanos = System.nanoTime();
-            while (consumedCount < count && !(untilEnd && browser.isFinished())) {
+            while (consumedCount < count && !(untilEnd && browser.hasReadPreexistingMessages())) {
                 Optional<List<ReceivedMessage>> messages = browser.next(pollTimeout(), untilEnd);
                 if (messages.isEmpty()) {
                     if (isIdle() && isFinished(browser)) {
@@ -318,7 +320,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         if (browser.isAtEnd()) {
             return true;
         }
-        Duration timeout = idle().orElse(Duration.ZERO).plus(connection.timeout());
+        Duration timeout = idleTimeout().orElse(Duration.ZERO).plus(connection.timeout());
         if (sinceLastMessage().compareTo(timeout) < 0) {
             return false;
         }
@@ -330,8 +332,8 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     // --- stop conditions
 
     /** Returns how long to wait for a new message: {@code --idle}, or else {@code --timeout} as in older scripts. */
-    private Optional<Duration> idle() {
-        return idle != null || untilEnd ? Optional.ofNullable(idle) : connection.explicitTimeout();
+    private Optional<Duration> idleTimeout() {
+        return idleTimeout != null || untilEnd ? Optional.ofNullable(idleTimeout) : connection.explicitTimeout();
     }
 
     /**
@@ -340,13 +342,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      * value may be too short for a request, so the default request timeout is returned instead.
      */
     private Duration requestTimeout() {
-        boolean timeoutIsIdle = idle == null && !untilEnd;
+        boolean timeoutIsIdle = idleTimeout == null && !untilEnd;
         return timeoutIsIdle ? ClusterConnectionConfig.TIMEOUT_DEFAULT : connection.timeout();
     }
 
     private Duration pollTimeout() {
-        Duration most = untilEnd ? POLL_AT_END : POLL_TIMEOUT_MAX;
-        return idle().filter(given -> given.compareTo(most) < 0).orElse(most);
+        Duration most = untilEnd ? POLL_TIMEOUT_AT_END : POLL_TIMEOUT_MAX;
+        return idleTimeout().filter(given -> given.compareTo(most) < 0).orElse(most);
     }
 
     private Duration sinceLastMessage() {
@@ -354,7 +356,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     }
 
     private boolean isIdle() {
-        return idle().filter(given -> sinceLastMessage().compareTo(given) >= 0).isPresent();
+        return idleTimeout()
+                .filter(given -> sinceLastMessage().compareTo(given) >= 0)
+                .isPresent();
     }
 
     private CommandFailure outputFailure(String whatWasDone) {

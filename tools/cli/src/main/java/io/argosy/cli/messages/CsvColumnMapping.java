@@ -51,7 +51,7 @@ final class CsvColumnMapping implements LineToMessageParser {
         this.headerLine = headerRow.number();
         this.headers = headers;
         mapping.forEach((part, title) -> {
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     headers.indexOf(title) != headers.lastIndexOf(title),
                     "line " + headerLine + " has the header '" + title + "' twice: rename one of the columns");
             columnByField.put(part, headers.indexOf(title));
@@ -76,11 +76,11 @@ final class CsvColumnMapping implements LineToMessageParser {
             Optional<MessageField> part = Stream.of(MessageField.values())
                     .filter(field -> field.label().equals(sides[0].strip()))
                     .findFirst();
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     part.isEmpty() || sides.length < 2 || sides[1].isBlank() || mapping.containsKey(part.get()), wrong);
             mapping.put(part.orElseThrow(), normalizeHeader(sides[1]));
         }
-        CommandFailure.usageIf(!mapping.containsKey(MessageField.BODY), wrong);
+        CommandFailure.throwUsageErrorIf(!mapping.containsKey(MessageField.BODY), wrong);
         return mapping;
     }
 
@@ -101,14 +101,14 @@ final class CsvColumnMapping implements LineToMessageParser {
      *
      * @throws CommandFailure if there is no such row
      */
-    static CsvColumnMapping find(InputLineReader lines, Map<MessageField, String> mapping) {
+    static CsvColumnMapping detectFromHeaderRow(InputLineReader lines, Map<MessageField, String> mapping) {
         Optional<String> first = Optional.empty();
         try {
             for (Optional<Line> line = lines.next();
                     line.isPresent() && line.get().number() <= PREAMBLE_LINES_MAX + 1;
                     line = lines.next()) {
                 // A quoted header may contain line breaks.
-                CsvRowParser cells = new CsvRowParser().add(line.get().bytes());
+                CsvRowParser cells = new CsvRowParser().addLine(line.get().bytes());
                 Line row = cells.isInQuotes() ? CsvRowReader.readFullRow(lines, line.get(), cells) : line.get();
                 Optional<CsvColumnMapping> found = of(row, mapping);
                 if (found.isPresent()) {
@@ -132,7 +132,7 @@ final class CsvColumnMapping implements LineToMessageParser {
 
     private static Optional<CsvColumnMapping> of(Line row, Map<MessageField, String> mapping) {
         for (char separator : CsvRowParser.SEPARATORS.toCharArray()) {
-            CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER).add(row.bytes());
+            CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST_OF_LINE_COLUMN).addLine(row.bytes());
             List<String> headers = cells.problem().isEmpty() ? headerNames(cells.values()) : List.of();
             if (headers.containsAll(mapping.values())) {
                 int count = headers.size();
@@ -153,14 +153,14 @@ final class CsvColumnMapping implements LineToMessageParser {
     @Override
     public BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
-        return new CsvRowReader(lines, separator, CsvRowParser.NO_REMAINDER);
+        return new CsvRowReader(lines, separator, CsvRowParser.NO_REST_OF_LINE_COLUMN);
     }
 
     @Override
-    public Message.Builder read(String topic, byte[] row) {
-        List<byte[]> cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER)
+    public Message.Builder parseLine(String topic, byte[] row) {
+        List<byte[]> cells = new CsvRowParser(separator, CsvRowParser.NO_REST_OF_LINE_COLUMN)
                 .skippingBlanks(blankAfterSeparator)
-                .add(row)
+                .addLine(row)
                 .values();
         int count = headers.size();
         if (cells.size() < count || !CsvRowParser.areEmpty(cells.subList(count, cells.size()))) {
@@ -186,7 +186,7 @@ final class CsvColumnMapping implements LineToMessageParser {
     /** Returns the field's value, or empty if the field has no column or its cell is empty. */
     private Optional<String> cell(List<byte[]> cells, MessageField part) {
         return Optional.ofNullable(columnByField.get(part))
-                .map(place -> CsvRowParser.text(cells.get(place), part.label()))
+                .map(place -> CsvRowParser.decodeCell(cells.get(place), part.label()))
                 .filter(text -> !text.isEmpty());
     }
 }

@@ -24,7 +24,7 @@ final class CsvRowParser {
      * The value of the constructor's {@code remainderColumn} argument for ordinary CSV parsing. Any other value is the index of a
      * cell that takes the whole remainder of the line, including separators.
      */
-    static final int NO_REMAINDER = -1;
+    static final int NO_REST_OF_LINE_COLUMN = -1;
 
     /** The maximum number of cells in a row, which is the column limit of spreadsheets. */
     private static final int CELLS_MAX = 16_384;
@@ -32,7 +32,7 @@ final class CsvRowParser {
     private static final byte QUOTE = '"';
 
     private final String separators;
-    private final int remainderColumn;
+    private final int restOfLineColumn;
     private final List<byte[]> parsedCells = new ArrayList<>();
     private final ByteArrayOutputStream quotedCell = new ByteArrayOutputStream();
     private boolean inQuotes;
@@ -50,22 +50,22 @@ final class CsvRowParser {
 
     /** Creates a parser that accepts any separator, to find the end of a row before the separator is known. */
     CsvRowParser() {
-        this(SEPARATORS, NO_REMAINDER);
+        this(SEPARATORS, NO_REST_OF_LINE_COLUMN);
     }
 
-    private CsvRowParser(String separators, int remainderColumn) {
+    private CsvRowParser(String separators, int restOfLineColumn) {
         this.separators = separators;
-        this.remainderColumn = remainderColumn;
+        this.restOfLineColumn = restOfLineColumn;
     }
 
-    /** Sets whether spaces after a separator are skipped. Must be called before {@link #add}. */
+    /** Sets whether spaces after a separator are skipped. Must be called before {@link #addLine}. */
     CsvRowParser skippingBlanks(boolean skips) {
         skipsBlanks = skips;
         return this;
     }
 
     /** Parses a whole row or its first line. While {@link #isInQuotes} is true, call this again with the next line. */
-    CsvRowParser add(byte[] line) {
+    CsvRowParser addLine(byte[] line) {
         if (inQuotes) {
             quotedCell.write('\n');
         }
@@ -94,13 +94,13 @@ final class CsvRowParser {
                 parsedCells.add(value);
                 return end;
             }
-            if (continues || parsedCells.size() != remainderColumn) {
+            if (continues || parsedCells.size() != restOfLineColumn) {
                 problem = Optional.of("cell " + (parsedCells.size() + 1)
                         + " has text after its closing quote; write a quote inside a quoted cell as two quotes");
                 return line.length;
             }
         }
-        int end = parsedCells.size() == remainderColumn ? line.length : indexOf(line, separators, from);
+        int end = parsedCells.size() == restOfLineColumn ? line.length : indexOf(line, separators, from);
         parsedCells.add(Arrays.copyOfRange(line, skipsBlanks ? first : from, end));
         return end;
     }
@@ -176,7 +176,7 @@ final class CsvRowParser {
      * @param what the field's name, for the error message
      * @throws CommandFailure if the cell is not valid UTF-8
      */
-    static String text(byte[] cell, String what) {
+    static String decodeCell(byte[] cell, String what) {
         try {
             return UTF_8.newDecoder().decode(ByteBuffer.wrap(cell)).toString();
         } catch (CharacterCodingException e) {

@@ -17,22 +17,22 @@ import java.util.regex.Pattern;
 final class CsvRowReader implements BulkMessageSender.BodySource {
 
     /** The {@code sep=} directive that some spreadsheets write before the header row and never display. */
-    private static final Pattern SEP_DIRECTIVE = Pattern.compile("\"?sep=.\"?", Pattern.CASE_INSENSITIVE);
+    private static final Pattern SEPARATOR_DIRECTIVE = Pattern.compile("\"?sep=.\"?", Pattern.CASE_INSENSITIVE);
 
     private final InputLineReader lines;
     private final char separator;
-    private final int remainderColumn;
+    private final int restOfLineColumn;
 
     /**
      * Creates a reader.
      *
-     * @param remainderColumn the index of the cell that extends to the end of the line, including any separators, or
-     *     {@link CsvRowParser#NO_REMAINDER}
+     * @param restOfLineColumn the index of the cell that extends to the end of the line, including any separators, or
+     *     {@link CsvRowParser#NO_REST_OF_LINE_COLUMN}
      */
-    CsvRowReader(InputLineReader lines, char separator, int remainderColumn) {
+    CsvRowReader(InputLineReader lines, char separator, int restOfLineColumn) {
         this.lines = lines;
         this.separator = separator;
-        this.remainderColumn = remainderColumn;
+        this.restOfLineColumn = restOfLineColumn;
     }
 
     /**
@@ -41,10 +41,10 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
      *
      * @throws CommandFailure if the line is such a directive
      */
-    static void rejectDirective(Line first) {
+    static void rejectSeparatorDirective(Line first) {
         String text = new String(first.bytes(), ISO_8859_1);
-        CommandFailure.usageIf(
-                SEP_DIRECTIVE.matcher(text).matches(),
+        CommandFailure.throwUsageErrorIf(
+                SEPARATOR_DIRECTIVE.matcher(text).matches(),
                 "line 1 is a spreadsheet directive (" + text
                         + "), and line 2 is the header row. Skip both lines with --skip-lines 2, or select columns"
                         + " by header with --columns");
@@ -53,8 +53,8 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
     @Override
     public Optional<Line> next() throws IOException {
         for (Optional<Line> line = lines.next(); line.isPresent(); line = lines.next()) {
-            CsvRowParser cells =
-                    new CsvRowParser(separator, remainderColumn).add(line.get().bytes());
+            CsvRowParser cells = new CsvRowParser(separator, restOfLineColumn)
+                    .addLine(line.get().bytes());
             if (cells.isInQuotes() && !line.get().isTooLong()) {
                 return Optional.of(readFullRow(lines, line.get(), cells));
             }
@@ -73,7 +73,7 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
                 return false;
             }
         }
-        CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER).add(line);
+        CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REST_OF_LINE_COLUMN).addLine(line);
         return cells.problem().isEmpty() && CsvRowParser.areEmpty(cells.values());
     }
 
@@ -93,7 +93,7 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
                 break;
             }
             last = next.get();
-            cells.add(last.bytes());
+            cells.addLine(last.bytes());
             row.write('\n');
             row.writeBytes(last.bytes());
         }

@@ -55,13 +55,13 @@ public final class DelayedMessageCommand extends ParentCommand {
 
         @Override
         protected void validateArgs() {
-            CommandFailure.usageIf(count < 1, "--count must be 1 or more");
+            CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
         }
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             var rows = new ListDelayedMessages(topic, key, count).run(admin, fanOut);
-            connection.output().list(rows);
+            connection.output().printList(rows);
             connection.warnIfLimitReached(rows.items().size(), "--count", count);
         }
     }
@@ -88,13 +88,13 @@ public final class DelayedMessageCommand extends ParentCommand {
 
         @Override
         protected void validateArgs() {
-            CommandFailure.usageIf(count < 1 || interval.isZero(), "--per and --count must be more than 0");
+            CommandFailure.throwUsageErrorIf(count < 1 || interval.isZero(), "--per and --count must be more than 0");
         }
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             CountDelayedMessages.Result counts = new CountDelayedMessages(interval, count).run(admin, fanOut);
-            List<CountDelayedMessages.IntervalCount> lines = new ArrayList<>(counts.lines());
+            List<CountDelayedMessages.IntervalCount> lines = new ArrayList<>(counts.intervals());
             lines.add(new CountDelayedMessages.IntervalCount("later", counts.countDueLater()));
             connection.showText(
                     counts.kind(),

@@ -40,7 +40,7 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
     public Integer call() {
         BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
         ExplainMessage.Result result = connection.run(new ExplainMessage(id, group), fanOut);
-        connection.show(result, () -> text(result));
+        connection.show(result, () -> formatResult(result));
         if (result.history().getPartial()) {
             connection.printNote(
                     "argosy: the search did not cover the whole log, so steps may be missing. Use a longer --timeout");
@@ -48,33 +48,36 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
         return result.history().getPartial() ? CliExitCodes.PARTIAL : fanOut.exitCode();
     }
 
-    private static String text(ExplainMessage.Result result) {
+    private static String formatResult(ExplainMessage.Result result) {
         Message message = DisplayMessage.parse(result.history().getMessage());
         Content content = Content.of(message, result.history().getLacks());
         StringBuilder text = new StringBuilder();
         String keys = content.keys().isEmpty() ? "" : "  key " + String.join(", ", content.keys());
         String trace = content.traceParent().map(parent -> ", trace " + parent).orElse("");
-        line(text, message.getSystemProperties().getMessageId() + keys);
-        line(text, "sent " + content.bornAt() + " by " + content.bornHost().orElse("") + trace);
-        line(text, "");
+        appendLine(text, message.getSystemProperties().getMessageId() + keys);
+        appendLine(
+                text, "sent " + content.bornAt() + " by " + content.bornHost().orElse("") + trace);
+        appendLine(text, "");
         result.history()
                 .getEventsList()
-                .forEach(event -> line(
-                        text, MessageTraceFormat.time(event.getMillis()) + "  " + MessageTraceFormat.describe(event)));
-        if (result.isParked()) {
-            line(text, "");
-            line(text, "Now " + MessageTraceFormat.PARKED_TEXT + ": " + MessageTraceFormat.RESOLVE_HINT);
+                .forEach(event -> appendLine(
+                        text,
+                        MessageTraceFormat.formatTime(event.getMillis()) + "  " + MessageTraceFormat.describe(event)));
+        if (result.isParkedTransaction()) {
+            appendLine(text, "");
+            appendLine(
+                    text, "Now " + MessageTraceFormat.PARKED_TRANSACTION_TEXT + ": " + MessageTraceFormat.RESOLVE_HINT);
         }
         if (result.history().getFatesCount() > 0) {
-            line(text, "");
-            line(text, "Now:");
+            appendLine(text, "");
+            appendLine(text, "Now:");
             MessageDeliveryOutcome.of(result.history())
-                    .forEach(outcome -> line(text, "  " + outcome.fate().getGroup() + ": " + outcome.describe()));
+                    .forEach(outcome -> appendLine(text, "  " + outcome.fate().getGroup() + ": " + outcome.describe()));
         }
         return text.toString();
     }
 
-    private static void line(StringBuilder text, String line) {
+    private static void appendLine(StringBuilder text, String line) {
         text.append(ControlCharEscaper.escape(line)).append(System.lineSeparator());
     }
 }

@@ -48,8 +48,8 @@ final class InputLineReader implements AutoCloseable {
     private final byte[] buffer = new byte[1 << 16];
     private int bufferStart;
     private int bufferEnd;
-    private long number;
-    private long emptyLines;
+    private long lineNumber;
+    private long emptyLineCount;
     private Optional<Line> peekedLine = Optional.empty();
     /**
      * Whether the last line ended with CR, so that a directly following LF must be skipped. The LF is skipped on the
@@ -159,7 +159,8 @@ final class InputLineReader implements AutoCloseable {
             return line;
         } catch (IOException e) {
             throw new IOException(
-                    TextFormatting.format("line %,d of %s cannot be read: %s", number + 1, name, FileErrorText.of(e)),
+                    TextFormatting.format(
+                            "line %,d of %s cannot be read: %s", lineNumber + 1, name, FileErrorText.of(e)),
                     e);
         }
     }
@@ -171,11 +172,11 @@ final class InputLineReader implements AutoCloseable {
     }
 
     void countEmptyLine() {
-        emptyLines++;
+        emptyLineCount++;
     }
 
-    long emptyLines() {
-        return emptyLines;
+    long emptyLineCount() {
+        return emptyLineCount;
     }
 
     /** Returns a warning if the line endings suggest that a CR inside a message was read as a line break. */
@@ -195,9 +196,9 @@ final class InputLineReader implements AutoCloseable {
      */
     void skip(long lines) throws IOException {
         peekedLine = peekedLine.filter(line -> line.number() > lines);
-        while (number < lines) {
+        while (lineNumber < lines) {
             if (read().isEmpty()) {
-                throw CommandFailure.usage(TextFormatting.format("%s has only %,d lines", name, number));
+                throw CommandFailure.usage(TextFormatting.format("%s has only %,d lines", name, lineNumber));
             }
         }
     }
@@ -225,8 +226,8 @@ final class InputLineReader implements AutoCloseable {
             skipLineFeed = next == '\r';
             hasLineFeed |= next == '\n';
         }
-        number++;
-        return Optional.of(new Line(number, kept.toByteArray(), size));
+        lineNumber++;
+        return Optional.of(new Line(lineNumber, kept.toByteArray(), size));
     }
 
     private int peek() throws IOException {
@@ -241,7 +242,7 @@ final class InputLineReader implements AutoCloseable {
             boolean skip = skipLineFeed && buffer[bufferStart] == '\n';
             hasLineFeed |= skip;
             if (skipLineFeed && !skip && firstCarriageReturnLine == 0) {
-                firstCarriageReturnLine = number;
+                firstCarriageReturnLine = lineNumber;
             }
             skipLineFeed = false;
             if (!skip) {

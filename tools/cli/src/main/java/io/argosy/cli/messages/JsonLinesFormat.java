@@ -33,7 +33,7 @@ final class JsonLinesFormat implements LineToMessageParser {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The fields that the CLI exports. Those that {@link #read} ignores describe only the original message. */
+    /** The fields that the CLI exports. Those that {@link #parseLine} ignores describe only the original message. */
     private static final Pattern EXPORTED_FIELD = Pattern.compile(
             "body|bodyBase64|keys|tag|properties|messageGroup|brokerGroup|queueId|due|waits|kind|version|messageId|topic"
                     + "|queueOffset|parked|storedAt|bornAt|bornHost|deliveryAttempt|traceParent|outcomes");
@@ -41,16 +41,16 @@ final class JsonLinesFormat implements LineToMessageParser {
     private static final int UNKNOWN_FIELDS_MAX = 20;
 
     /** The maximum number of bytes that one byte of a message body can take up after JSON escaping. */
-    private static final int ESCAPED_BYTES_MAX = 6;
+    private static final int ESCAPE_EXPANSION_FACTOR_MAX = 6;
 
     /** The bytes that a JSON line may use besides the message body, for example for keys and properties. */
-    private static final int OTHER_BYTES_MAX = 1 << 20;
+    private static final int NON_BODY_BYTES_MAX = 1 << 20;
 
     private final SortedSet<String> unknownFields = new TreeSet<>();
 
     @Override
     public int lineBytesMax() {
-        return ESCAPED_BYTES_MAX * InputLineReader.LINE_BYTES_MAX + OTHER_BYTES_MAX;
+        return ESCAPE_EXPANSION_FACTOR_MAX * InputLineReader.LINE_BYTES_MAX + NON_BODY_BYTES_MAX;
     }
 
     @Override
@@ -77,17 +77,17 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     @Override
-    public Message.Builder read(String topic, byte[] line) {
+    public Message.Builder parseLine(String topic, byte[] line) {
         JsonNode read = parse(line);
-        Message.Builder message = Message.builder(topic, body(read));
+        Message.Builder message = Message.builder(topic, parseBody(read));
         List<String> keys = new ArrayList<>();
         JsonNode keysNode = read.path("keys");
         for (JsonNode key : keysNode.isArray() ? keysNode : List.of(keysNode)) {
-            value(key, "key").ifPresent(keys::add);
+            fieldValue(key, "key").ifPresent(keys::add);
         }
         message.keys(keys.toArray(String[]::new));
         JsonNode properties = read.path("properties");
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 properties.isArray()
                         ? !properties.isEmpty()
                         : !properties.asText("").isEmpty(),
@@ -96,18 +96,18 @@ final class JsonLinesFormat implements LineToMessageParser {
             // Drop the properties that record where a dead-letter message came from. Only brokers may set them, and
             // the resent message counts as new.
             if (!DeadLetterProperties.ORIGIN_PROPERTIES.contains(property.getKey())) {
-                value(property.getValue(), "property " + property.getKey())
+                fieldValue(property.getValue(), "property " + property.getKey())
                         .ifPresent(value -> message.property(property.getKey(), value));
             }
         }
-        value(read.path("tag"), "tag").ifPresent(message::tag);
-        value(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
+        fieldValue(read.path("tag"), "tag").ifPresent(message::tag);
+        fieldValue(read.path("messageGroup"), "messageGroup").ifPresent(message::messageGroup);
         // Keep the messages of one source queue in one queue, so that they stay in order.
-        value(read.path("queueId"), "queueId")
+        fieldValue(read.path("queueId"), "queueId")
                 .ifPresent(queue ->
                         message.partitionKey(queue + read.path("brokerGroup").asText()));
         if (read.path("waits").asBoolean()) {
-            message.deliverAt(deliveryTime(value(read.path("due"), "due")
+            message.deliverAt(deliveryTime(fieldValue(read.path("due"), "due")
                     .orElseThrow(() -> CommandFailure.usage("the message's transaction was not committed when it was"
                             + " exported; to send the message anyway, remove the field waits"))));
         } else if (read.hasNonNull("due")) {
@@ -127,7 +127,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     private JsonNode parse(byte[] line) {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 firstCharacter(line) == '[',
                 "the line begins a JSON array, but each line must be one message; convert the file with:"
                         + " jq -c '.[]' FILE");
@@ -177,10 +177,11 @@ final class JsonLinesFormat implements LineToMessageParser {
         return parser.hasToken(JsonToken.VALUE_NULL) ? JSON.nullNode() : TextNode.valueOf(parser.getText());
     }
 
-    private static byte[] body(JsonNode read) {
-        Optional<byte[]> text = value(read.path("body"), "body").map(body -> body.getBytes(UTF_8));
-        Optional<byte[]> binary = value(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decodeBase64);
-        CommandFailure.usageIf(
+    private static byte[] parseBody(JsonNode read) {
+        Optional<byte[]> text = fieldValue(read.path("body"), "body").map(body -> body.getBytes(UTF_8));
+        Optional<byte[]> binary =
+                fieldValue(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decodeBase64);
+        CommandFailure.throwUsageErrorIf(
                 text.isPresent()
                         && binary.isPresent()
                         && binary.get().length > 0
@@ -192,8 +193,8 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     /** Returns a scalar value as text, or empty if the value is missing or null. */
-    private static Optional<String> value(JsonNode node, String fieldName) {
-        CommandFailure.usageIf(node.isContainerNode(), "the line's " + fieldName + " is not a string");
+    private static Optional<String> fieldValue(JsonNode node, String fieldName) {
+        CommandFailure.throwUsageErrorIf(node.isContainerNode(), "the line's " + fieldName + " is not a string");
         if (node.asText().codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
             throw CommandFailure.usage(
                     "the line's " + fieldName + " is not valid Unicode: it has an unpaired surrogate");

@@ -20,9 +20,9 @@ interface LineToMessageParser {
      *
      * @throws CommandFailure if the line does not match the format
      */
-    Message.Builder read(String topic, byte[] line);
+    Message.Builder parseLine(String topic, byte[] line);
 
-    /** Skips the given number of input lines, and returns the remaining lines for {@link #read}. */
+    /** Skips the given number of input lines, and returns the remaining lines for {@link #parseLine}. */
     default BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
         return lines::next;
@@ -36,7 +36,7 @@ interface LineToMessageParser {
         return false;
     }
 
-    /** Describes the content that {@link #read} has ignored or may have misread so far, if any. */
+    /** Describes the content that {@link #parseLine} has ignored or may have misread so far, if any. */
     default Optional<String> warning() {
         return Optional.empty();
     }
@@ -55,7 +55,7 @@ interface LineToMessageParser {
         private boolean hasExportedLine;
 
         @Override
-        public Message.Builder read(String topic, byte[] line) {
+        public Message.Builder parseLine(String topic, byte[] line) {
             for (byte[] prefix : EXPORT_PREFIXES) {
                 hasExportedLine |= Arrays.mismatch(line, prefix) == prefix.length;
             }
@@ -80,7 +80,7 @@ interface LineToMessageParser {
         if (text.toLowerCase(Locale.ROOT).matches("jsonl?")) {
             return new JsonLinesFormat();
         }
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 text.toLowerCase(Locale.ROOT).matches("[ct]sv"),
                 "invalid --format " + text
                         + ": to select columns by header, use --columns key=id,body=item. To select them by"
@@ -109,7 +109,7 @@ interface LineToMessageParser {
 
         /** @param delimiter the text after the field; empty for the last field, which takes the rest of the line */
         @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
-        private record Field(MessageField part, byte[] delimiter) {}
+        private record Field(MessageField messageField, byte[] delimiter) {}
 
         private static TemplateFormat parse(String text) {
             List<Field> fields = new ArrayList<>();
@@ -154,7 +154,10 @@ interface LineToMessageParser {
                 throw invalidFormat(text, "the format must end with a field");
             }
             fields.add(new Field(part, new byte[0]));
-            if (fields.stream().filter(field -> field.part == MessageField.BODY).count() != 1) {
+            if (fields.stream()
+                            .filter(field -> field.messageField == MessageField.BODY)
+                            .count()
+                    != 1) {
                 throw invalidFormat(text, "the format must contain %v exactly once");
             }
             List<String> ends = fields.subList(0, fields.size() - 1).stream()
@@ -178,7 +181,7 @@ interface LineToMessageParser {
         @Override
         public BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
             Optional<Line> first = separator.isPresent() && skipLines < 2 ? lines.peekLine() : Optional.empty();
-            first.ifPresent(CsvRowReader::rejectDirective);
+            first.ifPresent(CsvRowReader::rejectSeparatorDirective);
             lines.skip(skipLines);
             if (first.isPresent() && skipLines == 1) {
                 lines.peekLine().ifPresent(row -> checkSeparator(first.get(), row));
@@ -205,21 +208,21 @@ interface LineToMessageParser {
         }
 
         @Override
-        public Message.Builder read(String topic, byte[] line) {
+        public Message.Builder parseLine(String topic, byte[] line) {
             List<byte[]> values = separator.isPresent() ? cells(line) : split(line);
             if (values.size() < fields.size()) {
                 Field last = fields.get(values.size() - 1);
-                throw CommandFailure.usage(
-                        "the line has no '" + new String(last.delimiter, UTF_8) + "' after its " + last.part.label());
+                throw CommandFailure.usage("the line has no '" + new String(last.delimiter, UTF_8) + "' after its "
+                        + last.messageField.label());
             }
             byte[] body = {};
             List<String> keys = new ArrayList<>();
             String group = "";
             for (int i = 0; i < fields.size(); i++) {
-                MessageField part = fields.get(i).part;
+                MessageField part = fields.get(i).messageField;
                 switch (part) {
-                    case KEY -> keys.add(CsvRowParser.text(values.get(i), part.label()));
-                    case MESSAGE_GROUP -> group = CsvRowParser.text(values.get(i), part.label());
+                    case KEY -> keys.add(CsvRowParser.decodeCell(values.get(i), part.label()));
+                    case MESSAGE_GROUP -> group = CsvRowParser.decodeCell(values.get(i), part.label());
                     case BODY -> body = values.get(i);
                 }
             }
@@ -230,7 +233,7 @@ interface LineToMessageParser {
 
         private List<byte[]> cells(byte[] row) {
             List<byte[]> cells = new CsvRowParser(separator.orElseThrow(), fields.size() - 1)
-                    .add(row)
+                    .addLine(row)
                     .values();
             if (cells.size() > fields.size() && !CsvRowParser.areEmpty(cells.subList(fields.size(), cells.size()))) {
                 throw CommandFailure.usage("the line has " + cells.size() + " cells, but the format has "
@@ -248,7 +251,7 @@ interface LineToMessageParser {
             if (separator.isEmpty()) {
                 return false;
             }
-            CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REMAINDER).add(row);
+            CsvRowParser all = new CsvRowParser(separator.get(), CsvRowParser.NO_REST_OF_LINE_COLUMN).addLine(row);
             // Check whether the CSV row has more cells than the template has fields. If a quoted cell continues on the
             // next line (isOpen), that unfinished cell counts too.
             boolean hasMore = all.isInQuotes()

@@ -54,7 +54,7 @@ public final class MessageCommand extends ParentCommand {
          * regular queue comes first. Next is a copy that awaits its delivery time or its transaction's commit. A copy
          * in a dead-letter queue comes last.
          */
-        private static final Comparator<DisplayMessage> PREFERRED_COPY = Comparator.comparing(
+        private static final Comparator<DisplayMessage> COPY_PREFERENCE_ORDER = Comparator.comparing(
                         DisplayMessage::isDeadLetter)
                 .thenComparing(message -> !message.isInQueue())
                 .thenComparing(DisplayMessage::storedAt, Comparator.reverseOrder());
@@ -67,11 +67,12 @@ public final class MessageCommand extends ParentCommand {
         @Override
         public void run() {
             boolean complete = true;
-            for (String wanted : MessageFinder.ids(id)) {
+            for (String wanted : MessageFinder.idSpellings(id)) {
                 Result result = search(wanted);
-                Optional<DisplayMessage> message = result.messages().stream().min(PREFERRED_COPY);
+                Optional<DisplayMessage> message = result.messages().stream().min(COPY_PREFERENCE_ORDER);
                 if (message.isPresent()) {
-                    connection.show("Message", DisplayMessage.FIELDS.json(message.get()), () -> text(message.get()));
+                    connection.show(
+                            "Message", DisplayMessage.FIELDS.json(message.get()), () -> formatMessage(message.get()));
                     return;
                 }
                 complete &= result.complete();
@@ -87,22 +88,25 @@ public final class MessageCommand extends ParentCommand {
             }
         }
 
-        private static String text(DisplayMessage message) {
+        private static String formatMessage(DisplayMessage message) {
             Content content = message.content();
             StringBuilder text = new StringBuilder();
-            line(text, "id", message.id());
-            line(text, "topic", message.topic() + ", " + message.location());
-            line(text, "stored", message.storedAt().toString());
-            line(text, "sent", content.bornAt() + ", from " + content.bornHost().orElse(""));
-            line(text, "keys", message.keys());
-            line(text, "tag", content.tag().orElse(""));
-            line(text, "group", content.messageGroup().orElse(""));
-            line(text, "trace", content.traceParent().orElse(""));
-            content.properties().forEach((name, value) -> line(text, "property", name + " = " + value));
+            appendLine(text, "id", message.id());
+            appendLine(text, "topic", message.topic() + ", " + message.location());
+            appendLine(text, "stored", message.storedAt().toString());
+            appendLine(
+                    text,
+                    "sent",
+                    content.bornAt() + ", from " + content.bornHost().orElse(""));
+            appendLine(text, "keys", message.keys());
+            appendLine(text, "tag", content.tag().orElse(""));
+            appendLine(text, "group", content.messageGroup().orElse(""));
+            appendLine(text, "trace", content.traceParent().orElse(""));
+            content.properties().forEach((name, value) -> appendLine(text, "property", name + " = " + value));
             return text + System.lineSeparator() + message.singleLineBody() + System.lineSeparator();
         }
 
-        private static void line(StringBuilder text, String name, String value) {
+        private static void appendLine(StringBuilder text, String name, String value) {
             if (!value.isEmpty()) {
                 text.append(TextFormatting.format("%-9s %s%n", name, ControlCharEscaper.escape(value)));
             }
@@ -131,7 +135,7 @@ public final class MessageCommand extends ParentCommand {
         private String key = "";
 
         @Mixin
-        private final SearchOptions page = new SearchOptions();
+        private final SearchOptions searchOptions = new SearchOptions();
 
         @Override
         public Integer call() {
@@ -141,9 +145,9 @@ public final class MessageCommand extends ParentCommand {
             }
             // Reject an empty topic name instead of searching all topics, because it probably comes from an unset
             // script variable.
-            CommandFailure.rejectIf("".equals(topic), "the topic name is empty; omit it to search all topics");
+            CommandFailure.rejectIfPresent("".equals(topic), "the topic name is empty; omit it to search all topics");
             var request = FindMessagesRequest.newBuilder().setTopic(topic == null ? "" : topic);
-            return page.print(connection, request.setKey(key));
+            return searchOptions.searchAndPrint(connection, request.setKey(key));
         }
     }
 
@@ -166,14 +170,14 @@ public final class MessageCommand extends ParentCommand {
         private final MessageFilterOptions filter = new MessageFilterOptions();
 
         @Mixin
-        private final SearchOptions page = new SearchOptions();
+        private final SearchOptions searchOptions = new SearchOptions();
 
         @Override
         public Integer call() {
             FindMessagesRequest.Builder request =
                     FindMessagesRequest.newBuilder().setTopic(topic);
             filter.applyTo(request);
-            return page.print(connection, request);
+            return searchOptions.searchAndPrint(connection, request);
         }
     }
 
@@ -184,10 +188,10 @@ public final class MessageCommand extends ParentCommand {
                 names = "--from",
                 paramLabel = "TIME",
                 description = "Include only messages stored at or after this time: " + TimeArgumentParser.EXAMPLES)
-        private String from = "";
+        private String fromTime = "";
 
         @Option(names = "--to", paramLabel = "TIME", description = "Include only messages stored before this time")
-        private String to = "";
+        private String toTime = "";
 
         @Option(
                 names = {"-n", "--limit"},
@@ -198,22 +202,22 @@ public final class MessageCommand extends ParentCommand {
         @Option(names = "--oldest-first", description = "List the oldest messages first")
         private boolean oldestFirst;
 
-        Integer print(ClusterConnectionOptions connection, FindMessagesRequest.Builder request) {
-            CommandFailure.usageIf(limit < 1, "--limit must be 1 or more");
-            var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), from, to, limit);
-            query.request(); // Validates the time range now, before credentials are checked.
+        Integer searchAndPrint(ClusterConnectionOptions connection, FindMessagesRequest.Builder request) {
+            CommandFailure.throwUsageErrorIf(limit < 1, "--limit must be 1 or more");
+            var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), fromTime, toTime, limit);
+            query.buildRequest(); // Validates the time range now, before credentials are checked.
 
             BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             FindMessages.Result search = connection.run(query, fanOut);
-            connection.output().list(search.listing());
-            if (search.unknownStateCount() > 0) {
-                connection.printNote("argosy: the state of " + search.unknownStateCount()
+            connection.output().printList(search.listing());
+            if (search.unknownOutcomeCount() > 0) {
+                connection.printNote("argosy: the state of " + search.unknownOutcomeCount()
                         + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
                         + " explain ID' for one message");
             }
             Result result = search.matches();
             connection.warnIfLimitReached(result.messages().size(), "--limit", limit);
-            if (result.messages().stream().anyMatch(DisplayMessage::isParked)
+            if (result.messages().stream().anyMatch(DisplayMessage::isParkedTransaction)
                     && connection.output().isTable()) {
                 connection.printNote(
                         "argosy: a parked transaction needs your decision: " + MessageTraceFormat.RESOLVE_HINT);
@@ -237,7 +241,7 @@ public final class MessageCommand extends ParentCommand {
 
         private String noMatchText(FindMessagesRequest.Builder request) {
             String where = request.getTopic().isEmpty() ? "any topic that you may read" : request.getTopic();
-            String which = where + (from.isEmpty() && to.isEmpty() ? "" : " in that time range");
+            String which = where + (fromTime.isEmpty() && toTime.isEmpty() ? "" : " in that time range");
             if (!request.getKey().isEmpty()) {
                 return "no message of " + which + " has this key; the key must match exactly";
             }

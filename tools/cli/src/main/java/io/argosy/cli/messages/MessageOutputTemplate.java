@@ -19,7 +19,7 @@ final class MessageOutputTemplate {
     private static final Map<Character, Function<DisplayMessage, String>> FIELDS_BY_SPECIFIER = Map.of(
             'k', DisplayMessage::keys,
             'g', message -> message.content().messageGroup().orElse(""),
-            'v', message -> message.content().text().orElseGet(message::singleLineBody),
+            'v', message -> message.content().bodyText().orElseGet(message::singleLineBody),
             't', message -> message.storedAt().toString(),
             'i', DisplayMessage::id,
             'b', DisplayMessage::brokerGroup,
@@ -50,7 +50,7 @@ final class MessageOutputTemplate {
     }
 
     /** @param safe whether to escape control characters in the message */
-    String text(DisplayMessage message, boolean safe) {
+    String render(DisplayMessage message, boolean safe) {
         StringBuilder text = new StringBuilder();
         for (int at = 0; at < format.length(); at++) {
             char first = format.charAt(at);

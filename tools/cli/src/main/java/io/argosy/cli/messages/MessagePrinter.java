@@ -10,7 +10,7 @@ final class MessagePrinter {
 
     private final OutputOptions options;
     private final ResultPrinter output;
-    private final boolean oneLineEach;
+    private final boolean oneLinePerMessage;
     private final BinaryBodyWarning binaryWarning = new BinaryBodyWarning();
     private boolean showsBrokerGroup;
     private String firstBrokerGroup = "";
@@ -25,20 +25,20 @@ final class MessagePrinter {
     MessagePrinter(OutputOptions options, boolean raw, boolean multiGroup) {
         this.showsBrokerGroup = multiGroup;
         this.options = options;
-        this.oneLineEach = !raw && options.isTerminal();
-        this.output = oneLineEach ? options.output() : options.rawOutput();
+        this.oneLinePerMessage = !raw && options.isTerminal();
+        this.output = oneLinePerMessage ? options.output() : options.rawOutput();
     }
 
     /** Prints a message. Returns false if writing failed, after which nothing more can be printed. */
     boolean print(ReceivedMessage message) {
         DisplayMessage shown = DisplayMessage.of(message);
-        output.item("Message", shown, DisplayMessage.FIELDS, () -> line(shown));
+        output.printStreamItem("Message", shown, DisplayMessage.FIELDS, () -> formatLine(shown));
         return !options.isOutputBroken();
     }
 
-    private String line(DisplayMessage message) {
-        binaryWarning.check(message, options);
-        String body = oneLineEach ? message.singleLineBody() : message.body();
+    private String formatLine(DisplayMessage message) {
+        binaryWarning.warnIfBinary(message, options);
+        String body = oneLinePerMessage ? message.singleLineBody() : message.body();
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();
         }

@@ -138,7 +138,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private @Nullable String messageGroup;
 
     @ArgGroup
-    private @Nullable DeliveryTimeOptions due;
+    private @Nullable DeliveryTimeOptions deliveryTimeOptions;
 
     @Option(names = "--queue", paramLabel = "N", description = "Send to this queue. Queues are numbered from 0")
     private @Nullable Integer queue;
@@ -171,16 +171,16 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 paramLabel = "TIME",
                 description = "Deliver the message at this time, such as 2026-01-31T12:00:00Z. The time must include a"
                         + " time zone")
-        private @Nullable String at;
+        private @Nullable String deliverAt;
 
         @Option(
                 names = "--after",
                 paramLabel = "DURATION",
                 description = "Deliver the message after this delay, such as 10m")
-        private @Nullable Duration after;
+        private @Nullable Duration delay;
 
         Optional<Instant> time() {
-            return Optional.ofNullable(at)
+            return Optional.ofNullable(deliverAt)
                     .map(text -> TimeArgumentParser.parseWithOffset(text)
                             .orElseThrow(() -> CommandFailure.usage("invalid --at " + text
                                     + ": use a time with a time zone, such as 2026-01-31T12:00:00Z")));
@@ -212,22 +212,22 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     @Override
     public Integer call() throws IOException {
         connection.namespace(namespace);
-        CommandFailure.usageIf(rate != null && rate < 1, "--rate must be 1 or more");
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(rate != null && rate < 1, "--rate must be 1 or more");
+        CommandFailure.throwUsageErrorIf(
                 skipLines < 0 || (skipLines > 0 && source.file == null),
                 "--skip-lines requires --file and must be 0 or more");
         if (format != null) {
-            CommandFailure.usageIf(source.file == null, "--format requires --file");
+            CommandFailure.throwUsageErrorIf(source.file == null, "--format requires --file");
             lineFormat = LineToMessageParser.of(format);
         }
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 columns != null && (source.file == null || format != null),
                 "--columns requires --file and cannot be combined with --format");
-        if (due != null) {
-            CommandFailure.usageIf(
-                    due.after != null && due.after.compareTo(DELAY_MAX) > 0,
+        if (deliveryTimeOptions != null) {
+            CommandFailure.throwUsageErrorIf(
+                    deliveryTimeOptions.delay != null && deliveryTimeOptions.delay.compareTo(DELAY_MAX) > 0,
                     "--after must be at most " + DELAY_MAX.toDays() + "d");
-            dueTime = due.time();
+            dueTime = deliveryTimeOptions.time();
         }
         if (source.text != null && !oneWay) {
             return sendOne(source.text);
@@ -239,7 +239,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             return send(repeatedBodies(1, source.text.getBytes(UTF_8)));
         }
         long count = source.count == null ? 0 : source.count;
-        CommandFailure.usageIf(count < 1 || sizeBytes < 1, "--count and --size must be 1 or more");
+        CommandFailure.throwUsageErrorIf(count < 1 || sizeBytes < 1, "--count and --size must be 1 or more");
         return send(repeatedBodies(count, "x".repeat(sizeBytes).getBytes(UTF_8)));
     }
 
@@ -248,7 +248,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 Optional.ofNullable(columns).map(CsvColumnMapping::parseMapping);
         try (InputLineReader lines = InputLineReader.open(file, lineFormat.lineBytesMax())) {
             if (titles.isPresent()) {
-                CsvColumnMapping found = CsvColumnMapping.find(lines, titles.get());
+                CsvColumnMapping found = CsvColumnMapping.detectFromHeaderRow(lines, titles.get());
                 if (found.headerLine() > 1) {
                     connection.printNote(
                             "argosy: skipped the lines before the header row, which is line " + found.headerLine());
@@ -256,8 +256,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 lineFormat = found;
             }
             int code = send(lineFormat.openSource(lines, skipLines));
-            if (lines.emptyLines() > 0) {
-                connection.printNote("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
+            if (lines.emptyLineCount() > 0) {
+                connection.printNote("argosy: skipped " + TextFormatting.count(lines.emptyLineCount(), "empty line"));
             }
             lines.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
             lineFormat.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
@@ -284,7 +284,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     }
 
     private int sendOne(String text) {
-        connection.show(new SendMessage(message(text.getBytes(UTF_8)), compression)
+        connection.show(new SendMessage(buildMessage(text.getBytes(UTF_8)), compression)
                 .send(connection.config(), connection::printNote));
         return CliExitCodes.OK;
     }
@@ -293,8 +293,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         return client.producer().compression(compression).build();
     }
 
-    private Message message(byte[] line) {
-        Message.Builder message = lineFormat.read(topic, line).keys(keys.toArray(String[]::new));
+    private Message buildMessage(byte[] line) {
+        Message.Builder message = lineFormat.parseLine(topic, line).keys(keys.toArray(String[]::new));
         linesWithExtraCells += lineFormat.hasExtraCells(line) ? 1 : 0;
         Optional.ofNullable(tag).ifPresent(message::tag);
         properties.forEach(message::property);
@@ -302,8 +302,8 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         Optional.ofNullable(queue).ifPresent(message::queueIndex);
         Optional.ofNullable(messageGroup).ifPresent(message::messageGroup);
         dueTime.ifPresent(message::deliverAt);
-        if (due != null && due.after != null) {
-            message.deliverAfter(due.after);
+        if (deliveryTimeOptions != null && deliveryTimeOptions.delay != null) {
+            message.deliverAfter(deliveryTimeOptions.delay);
         }
         return message.build();
     }
@@ -311,7 +311,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
     private int sendMany(BulkMessageSender.BodySource bodies) {
         BulkMessageSender sends = new BulkMessageSender(source.file != null, skipLines);
         Optional<String> created;
-        ProgressLine progress = new ProgressLine("messages acknowledged", connection.progress());
+        ProgressLine progress = new ProgressLine("messages acknowledged", connection.progressWriter());
         try (RetryingClusterClient client = connection.client();
                 progress) {
             created = SendMessage.topicToAutoCreate(client, topic, connection.config());
@@ -321,28 +321,29 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
                 RemovableShutdownHook hook =
                         new RemovableShutdownHook(() -> connection.printNote("argosy: " + sends.stop(producer)));
                 try {
-                    sends.send(producer, bodies, this::message, this::throttle, progress);
+                    sends.send(producer, bodies, this::buildMessage, this::throttle, progress);
                 } finally {
                     hook.remove();
                 }
             }
         }
-        if (sends.acknowledged() > 0) {
-            created.ifPresent(name -> SendMessage.reportCreation(name, connection.config(), connection::printNote));
+        if (sends.acknowledgedCount() > 0) {
+            created.ifPresent(
+                    name -> SendMessage.reportTopicCreation(name, connection.config(), connection::printNote));
         }
         if (sends.isStopped()) {
             return CliExitCodes.PARTIAL;
         }
-        if (sends.acknowledged() == 0 && sends.firstFailure().isPresent()) {
+        if (sends.acknowledgedCount() == 0 && sends.firstFailure().isPresent()) {
             throw SendMessage.toCliFailure(sends.firstFailure().get(), topic, connection.config());
         }
-        sends.report(connection.output(), topic, progress);
+        sends.printReport(connection.output(), topic, progress);
         sends.problem().ifPresent(problem -> connection.printNote("argosy: " + problem));
         return sends.exitCode();
     }
 
     private int sendOneWay(BulkMessageSender.BodySource bodies) {
-        ProgressLine progress = new ProgressLine("messages sent", connection.progress());
+        ProgressLine progress = new ProgressLine("messages sent", connection.progressWriter());
         long rejected = 0;
         String firstRejected = "";
         try (RetryingClusterClient client = connection.client();
@@ -351,7 +352,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             for (Optional<InputLineReader.Line> next = bodies.next(); next.isPresent(); next = bodies.next()) {
                 throttle(progress.count());
                 try {
-                    producer.sendOneWay(BulkMessageSender.message(this::message, next.get()));
+                    producer.sendOneWay(BulkMessageSender.buildMessage(this::buildMessage, next.get()));
                     progress.add(1);
                 } catch (CommandFailure | ArgosyException.Refused e) {
                     if (e instanceof ArgosyException.Refused topicRejected && isTopicError(topicRejected)) {
@@ -375,7 +376,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         long sent = progress.count();
         connection.show(
                 "OneWayReport",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("topic", topic)
                         .put("sent", sent)
                         .put("refused", rejected)

@@ -48,7 +48,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     private int lines = 10;
 
     @Option(names = "--no-follow", description = "Exit after printing the existing messages")
-    private boolean once;
+    private boolean noFollow;
 
     @Option(
             names = "--format",
@@ -66,7 +66,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
 
     @Override
     public Integer call() throws InterruptedException {
-        CommandFailure.usageIf(lines < 0 || lines > 1000, "--lines must be from 0 to 1000");
+        CommandFailure.throwUsageErrorIf(lines < 0 || lines > 1000, "--lines must be from 0 to 1000");
         MessageOutputTemplate template = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.applyTo(request);
@@ -76,10 +76,10 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
             List<DisplayMessage> last = new ArrayList<>();
             boolean complete = true;
             for (GroupResult<NewestMessages> part :
-                    fanOut.request(admin, groups, group -> fetchNewest(admin, group, request))) {
+                    fanOut.queryWithLeaderCheck(admin, groups, group -> fetchNewest(admin, group, request))) {
                 last.addAll(part.response().messages);
                 complete &= part.response().complete;
-                pageTokens.put(part.group().name(), part.response().endToken);
+                pageTokens.put(part.group().name(), part.response().endPageToken);
             }
             last.sort((one, other) -> other.storedAt().compareTo(one.storedAt()));
             List<DisplayMessage> begin = new ArrayList<>(last.subList(0, Math.min(lines, last.size())));
@@ -90,10 +90,10 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
                         "argosy: the search timed out before it covered the whole topic, so there may be more messages. Use"
                                 + " a longer --timeout");
             }
-            if (once && !complete) {
+            if (noFollow && !complete) {
                 return CliExitCodes.PARTIAL;
             }
-            while (!once && !connection.isOutputBroken()) {
+            while (!noFollow && !connection.isOutputBroken()) {
                 boolean more = false;
                 for (Group group : groups) {
                     more |= pageTokens.containsKey(group.name()) && printNextPage(admin, group, request, template);
@@ -109,10 +109,10 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     /**
      * The newest messages of one broker group.
      *
-     * @param endToken the pagination token from which to follow new messages
+     * @param endPageToken the pagination token from which to follow new messages
      * @param complete false if the search timed out before it found enough messages
      */
-    private record NewestMessages(List<DisplayMessage> messages, String endToken, boolean complete) {}
+    private record NewestMessages(List<DisplayMessage> messages, String endPageToken, boolean complete) {}
 
     /** Fetches page by page. A page can be short if messages are large or the filter matches few of them. */
     private NewestMessages fetchNewest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
@@ -150,9 +150,9 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
 
     private void print(MessageOutputTemplate template, DisplayMessage message) {
         if (template.includesBody() && connection.output().isTable()) {
-            binaryWarning.check(message, connection);
+            binaryWarning.warnIfBinary(message, connection);
         }
-        Supplier<String> line = () -> template.text(message, connection.isTerminal()) + System.lineSeparator();
-        connection.output().item("Message", message, DisplayMessage.FIELDS, line);
+        Supplier<String> line = () -> template.render(message, connection.isTerminal()) + System.lineSeparator();
+        connection.output().printStreamItem("Message", message, DisplayMessage.FIELDS, line);
     }
 }

@@ -35,7 +35,7 @@ public final class TxnCommand extends ParentCommand {
             footer = "argosy txn list --parked")
     static final class ListOpen extends MultiBrokerGroupCommand {
         @Option(names = "--parked", description = "List only parked transactions (open for more than 7 minutes)")
-        private boolean parked;
+        private boolean parkedOnly;
 
         @Option(
                 names = {"-n", "--count"},
@@ -45,13 +45,13 @@ public final class TxnCommand extends ParentCommand {
 
         @Override
         protected void validateArgs() {
-            CommandFailure.usageIf(count < 1, "--count must be 1 or more");
+            CommandFailure.throwUsageErrorIf(count < 1, "--count must be 1 or more");
         }
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-            var rows = new ListTransactions(parked, count).run(admin, fanOut);
-            connection.output().list(rows);
+            var rows = new ListTransactions(parkedOnly, count).run(admin, fanOut);
+            connection.output().printList(rows);
             connection.warnIfLimitReached(rows.items().size(), "--count", count);
         }
     }

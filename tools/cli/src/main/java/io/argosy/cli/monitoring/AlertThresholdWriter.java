@@ -35,7 +35,7 @@ final class AlertThresholdWriter {
 
     private static String applyTo(String name, String expression, ToDoubleFunction<AlertThreshold> value) {
         List<AlertThreshold> limits = Stream.of(AlertThreshold.values())
-                .filter(limit -> limit.alerts().contains(name))
+                .filter(limit -> limit.alertNames().contains(name))
                 .toList();
         if (COMPARISON.matcher(expression).results().count() != limits.size()) {
             throw new IllegalStateException("cannot generate alert " + name

@@ -98,16 +98,16 @@ public final class GenerateMonitoringCommand extends ParentCommand {
 
         @Override
         public void run() {
-            CommandFailure.usageIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
+            CommandFailure.throwUsageErrorIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
             job.print(AlertThresholdWriter.applyTo(
-                            text(),
+                            alertRulesText(),
                             limit -> limit == AlertThreshold.GROUP_LAG_SECONDS
                                     ? (double) lagThreshold.toSeconds()
                                     : limit.value())
                     .replace("job=~\"argosy.*\"", "job=~\"" + job.pattern() + "\""));
         }
 
-        private static String text() {
+        private static String alertRulesText() {
             try (InputStream file = GenerateMonitoringCommand.class.getResourceAsStream(FILE)) {
                 if (file == null) {
                     throw new IllegalStateException("the alert rules are missing from this build: " + FILE);

@@ -66,7 +66,7 @@ final class GrafanaDashboardGenerator {
     }
 
     String json() {
-        ObjectNode dashboard = JsonDocuments.object()
+        ObjectNode dashboard = JsonDocuments.newObject()
                 .put("title", "Argosy")
                 .put("uid", "argosy")
                 .put("schemaVersion", 39)
@@ -96,7 +96,7 @@ final class GrafanaDashboardGenerator {
                     .put("type", "row")
                     .put("title", title)
                     .put("collapsed", true);
-            position(row, 0, WIDTH, 1);
+            setGridPosition(row, 0, WIDTH, 1);
             gridY++;
             addPanels(rows.getOrDefault(title, List.of()), row.putArray("panels"));
         });
@@ -126,18 +126,18 @@ final class GrafanaDashboardGenerator {
                     .put("type", "timeseries")
                     .put("title", title(metric))
                     .put("description", metric.description());
-            position(panel, x, PANEL_WIDTH, PANEL_HEIGHT);
-            source(panel);
+            setGridPosition(panel, x, PANEL_WIDTH, PANEL_HEIGHT);
+            setDataSource(panel);
             panel.putObject("fieldConfig")
                     .putObject("defaults")
                     .put("unit", metric.unit())
                     .put("min", metric.name().contains("ahead") ? null : 0);
             panel.putObject("options").putObject("tooltip").put("mode", "multi").put("sort", "desc");
             ArrayNode targets = panel.putArray("targets");
-            target(targets, metric);
+            addQueryTarget(targets, metric);
             metrics.stream()
                     .filter(limit -> limit.name().equals(metric.name() + "_max"))
-                    .forEach(limit -> target(targets, limit));
+                    .forEach(limit -> addQueryTarget(targets, limit));
             x += PANEL_WIDTH;
             if (x >= WIDTH) {
                 x = 0;
@@ -147,15 +147,15 @@ final class GrafanaDashboardGenerator {
         gridY += x > 0 ? PANEL_HEIGHT : 0;
     }
 
-    private void position(ObjectNode panel, int x, int width, int height) {
+    private void setGridPosition(ObjectNode panel, int x, int width, int height) {
         panel.putObject("gridPos").put("x", x).put("y", gridY).put("w", width).put("h", height);
     }
 
-    private static void source(ObjectNode node) {
+    private static void setDataSource(ObjectNode node) {
         node.putObject("datasource").put("type", "prometheus").put("uid", "${datasource}");
     }
 
-    private void target(ArrayNode targets, Metric metric) {
+    private void addQueryTarget(ArrayNode targets, Metric metric) {
         List<String> labels = new ArrayList<>(metric.labels());
         if (!metric.isPerConsumerGroup()) {
             labels.add(0, "instance");
@@ -163,9 +163,9 @@ final class GrafanaDashboardGenerator {
         String legend = labels.stream().map(label -> "{{" + label + "}}").collect(Collectors.joining(" "));
         ObjectNode target = targets.addObject()
                 .put("refId", String.valueOf((char) ('A' + targets.size() - 1)))
-                .put("expr", metric.query("job=~\"" + job + "\"", RATE_WINDOW))
+                .put("expr", metric.toPromQlQuery("job=~\"" + job + "\"", RATE_WINDOW))
                 .put("legendFormat", legend + (metric.name().endsWith("_max") ? " limit" : ""));
-        source(target);
+        setDataSource(target);
     }
 
     /** Derives a panel title from the metric's name and type. */

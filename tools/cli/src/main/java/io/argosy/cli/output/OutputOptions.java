@@ -31,7 +31,7 @@ public class OutputOptions {
     }
 
     public final ResultPrinter output() {
-        return new ResultPrinter(format, StandardOutput.escapedOnTerminal(out()));
+        return new ResultPrinter(format, StandardOutput.escapingWriterIfTerminal(out()));
     }
 
     /** Like {@link #output}, but does not escape control characters on a terminal. */
@@ -49,20 +49,20 @@ public class OutputOptions {
     }
 
     public final boolean isTerminal() {
-        return kind(out()) == StandardOutput.Destination.TERMINAL;
+        return destinationOf(out()) == StandardOutput.Destination.TERMINAL;
     }
 
     private PrintWriter out() {
         return command.commandLine().getOut();
     }
 
-    private static StandardOutput.Destination kind(PrintWriter writer) {
-        return writer instanceof StandardOutput standard ? standard.kind() : StandardOutput.Destination.FILE;
+    private static StandardOutput.Destination destinationOf(PrintWriter writer) {
+        return writer instanceof StandardOutput standard ? standard.destination() : StandardOutput.Destination.FILE;
     }
 
     /** Returns whether standard output is a pipe. */
     public final boolean isPiped() {
-        return kind(out()) == StandardOutput.Destination.PIPE;
+        return destinationOf(out()) == StandardOutput.Destination.PIPE;
     }
 
     /** Returns why writing to standard output failed. */
@@ -71,15 +71,16 @@ public class OutputOptions {
     }
 
     /** Returns the writer for a progress line: standard error if it is a terminal, and otherwise empty. */
-    public final Optional<PrintWriter> progress() {
+    public final Optional<PrintWriter> progressWriter() {
         return Optional.of(command.commandLine().getErr())
-                .filter(writer -> kind(writer) == StandardOutput.Destination.TERMINAL);
+                .filter(writer -> destinationOf(writer) == StandardOutput.Destination.TERMINAL);
     }
 
     /** Returns a screen for redrawing in place, if the format is a table and the output is a terminal. */
     public final Optional<TerminalScreen> screen() {
         return Optional.of(out())
-                .filter(writer -> format == OutputFormat.TABLE && kind(writer) == StandardOutput.Destination.TERMINAL)
+                .filter(writer ->
+                        format == OutputFormat.TABLE && destinationOf(writer) == StandardOutput.Destination.TERMINAL)
                 .map(TerminalScreen::new);
     }
 
@@ -102,7 +103,7 @@ public class OutputOptions {
 
     /** Prints the result of a change, and then its notes. */
     public final void show(ChangeResult result) {
-        show(result, () -> result.text(TerminalTable.width()));
+        show(result, () -> result.renderText(TerminalTable.width()));
         result.notes().forEach(this::printNote);
     }
 

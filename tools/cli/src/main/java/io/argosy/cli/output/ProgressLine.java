@@ -25,7 +25,7 @@ public final class ProgressLine implements AutoCloseable {
     /** @param terminal the writer for the progress line, or empty to count without printing */
     public ProgressLine(String label, Optional<PrintWriter> terminal) {
         this.label = label;
-        this.reporter = terminal.map(where -> DaemonThreads.named("progress").newThread(() -> report(where)));
+        this.reporter = terminal.map(where -> DaemonThreads.named("progress").newThread(() -> printProgress(where)));
         reporter.ifPresent(Thread::start);
     }
 
@@ -41,7 +41,7 @@ public final class ProgressLine implements AutoCloseable {
         return Duration.ofNanos(elapsedNanos());
     }
 
-    public double perSecond() {
+    public double ratePerSecond() {
         return count() * 1e9 / Math.max(1, elapsedNanos());
     }
 
@@ -49,11 +49,11 @@ public final class ProgressLine implements AutoCloseable {
         return (closed.getCount() == 0 ? endNanos : System.nanoTime()) - startNanos;
     }
 
-    private void report(PrintWriter terminal) {
+    private void printProgress(PrintWriter terminal) {
         int width = 0;
         try {
             while (!closed.await(1, TimeUnit.SECONDS)) {
-                String line = TextFormatting.format("%,d %s, %,.0f/s", count(), label, perSecond());
+                String line = TextFormatting.format("%,d %s, %,.0f/s", count(), label, ratePerSecond());
                 width = Math.max(width, line.length());
                 terminal.print("\r" + line + " ".repeat(width - line.length()));
                 terminal.flush();

@@ -43,7 +43,7 @@ public final class ResultPrinter {
             case TABLE -> out.print(text.get());
             case JSON -> out.println(prettyJson(JsonDocuments.document(kind, body)));
             case JSONL -> out.println(JsonDocuments.document(kind, body));
-            case YAML -> out.print(yaml(JsonDocuments.document(kind, body)));
+            case YAML -> out.print(toYaml(JsonDocuments.document(kind, body)));
         }
         out.flush();
     }
@@ -52,7 +52,7 @@ public final class ResultPrinter {
      * Prints one result of a command that emits results continuously, such as {@code argosy consume}. JSON is printed
      * as one line per result instead of as an array, because the output may never end.
      */
-    public void item(String kind, ObjectNode body, Supplier<String> text) {
+    public void printStreamItem(String kind, ObjectNode body, Supplier<String> text) {
         if (format == OutputFormat.JSON) {
             out.println(JsonDocuments.document(kind, body));
             out.flush();
@@ -62,31 +62,31 @@ public final class ResultPrinter {
     }
 
     /** Prints one result of a continuous stream, as JSON with {@code fields} or as {@code text}. */
-    public <T> void item(String kind, T item, OutputFields<T> fields, Supplier<String> text) {
-        item(kind, isTable() ? JsonDocuments.object() : fields.json(item), text);
+    public <T> void printStreamItem(String kind, T item, OutputFields<T> fields, Supplier<String> text) {
+        printStreamItem(kind, isTable() ? JsonDocuments.newObject() : fields.json(item), text);
     }
 
     /** Formats an error as one line of JSON. */
-    public static String error(int exitCode, String message) {
+    public static String formatJsonError(int exitCode, String message) {
         return JsonDocuments.document(
                         "Error",
-                        JsonDocuments.object().put("exitCode", exitCode).put("message", message))
+                        JsonDocuments.newObject().put("exitCode", exitCode).put("message", message))
                 .toString();
     }
 
-    public void list(String kind, List<ObjectNode> items, Supplier<String> text) {
+    public void printList(String kind, List<ObjectNode> items, Supplier<String> text) {
         switch (format) {
             case TABLE -> out.print(text.get());
             case JSON -> out.println(prettyJson(JsonDocuments.listDocument(kind, items)));
             case JSONL -> items.forEach(item -> out.println(JsonDocuments.document(kind, item)));
-            case YAML -> out.print(yaml(JsonDocuments.listDocument(kind, items)));
+            case YAML -> out.print(toYaml(JsonDocuments.listDocument(kind, items)));
         }
         out.flush();
     }
 
     /** Prints a list, using the field definitions for both the table and the JSON. */
-    public <T> void list(String kind, List<T> items, OutputFields<T> fields) {
-        list(new ListResult<>(kind, items, fields));
+    public <T> void printList(String kind, List<T> items, OutputFields<T> fields) {
+        printList(new ListResult<>(kind, items, fields));
     }
 
     private static String prettyJson(JsonNode node) {
@@ -99,15 +99,16 @@ public final class ResultPrinter {
         }
     }
 
-    private static String yaml(JsonNode node) {
+    private static String toYaml(JsonNode node) {
         return new Dump(YAML).dumpToString(JsonDocuments.MAPPER.convertValue(node, Object.class));
     }
 
-    public <T> void list(ListResult<T> rows) {
-        list(rows, () -> TerminalTable.of(rows.fields(), rows.items()));
+    public <T> void printList(ListResult<T> rows) {
+        printList(rows, () -> TerminalTable.of(rows.fields(), rows.items()));
     }
 
-    public <T> void list(ListResult<T> rows, Supplier<String> text) {
-        list(rows.itemKind(), rows.items().stream().map(rows.fields()::json).toList(), text);
+    public <T> void printList(ListResult<T> rows, Supplier<String> text) {
+        printList(
+                rows.itemKind(), rows.items().stream().map(rows.fields()::json).toList(), text);
     }
 }

@@ -30,16 +30,16 @@ public final class StandardOutput extends PrintWriter {
     }
 
     private final ErrorRecordingStream target;
-    private final Destination kind;
+    private final Destination destination;
 
     public StandardOutput(OutputStream out, Destination kind) {
         this(new ErrorRecordingStream(out), kind);
     }
 
-    private StandardOutput(ErrorRecordingStream target, Destination kind) {
+    private StandardOutput(ErrorRecordingStream target, Destination destination) {
         super(new BufferedWriter(new OutputStreamWriter(target, UTF_8)), true);
         this.target = target;
-        this.kind = kind;
+        this.destination = destination;
     }
 
     public static StandardOutput out() {
@@ -66,8 +66,8 @@ public final class StandardOutput extends PrintWriter {
         }
     }
 
-    public Destination kind() {
-        return kind;
+    public Destination destination() {
+        return destination;
     }
 
     /** Returns the operating system's reason for the first write failure, or an empty string. */
@@ -102,8 +102,8 @@ public final class StandardOutput extends PrintWriter {
     }
 
     /** Escapes control characters if the writer is a terminal. */
-    public static PrintWriter escapedOnTerminal(PrintWriter out) {
-        return out instanceof StandardOutput standard && standard.kind() == Destination.TERMINAL
+    public static PrintWriter escapingWriterIfTerminal(PrintWriter out) {
+        return out instanceof StandardOutput standard && standard.destination() == Destination.TERMINAL
                 ? ControlCharEscaper.escapingWriter(out)
                 : out;
     }

@@ -46,7 +46,7 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
         boolean isOverruled = options.keySet().stream()
                 .anyMatch(option -> variables.of(option).isPresent());
         return new LocalClusterProfile(
-                taken, !isOverruled && environment.current().equals(Optional.of(taken)));
+                taken, !isOverruled && environment.currentProfileName().equals(Optional.of(taken)));
     }
 
     /**
@@ -55,7 +55,7 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
      * Argosy.
      */
     private static boolean isDefaultAddressInUse() {
-        if (ConnectionFailureProbe.problem(ClusterConnectionOptions.ENDPOINTS_DEFAULT)
+        if (ConnectionFailureProbe.unreachableReason(ClusterConnectionOptions.ENDPOINTS_DEFAULT)
                 .isPresent()) {
             return false;
         }

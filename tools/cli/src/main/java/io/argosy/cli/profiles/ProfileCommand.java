@@ -57,7 +57,7 @@ public final class ProfileCommand extends ParentCommand {
     private static void save(ClusterConnectionOptions connection, String name, Optional<Path> clusterDirectory) {
         connection.validateTls();
         Map<String, String> options = new HashMap<>(connection.clusterOptions());
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 options.containsKey("user") != options.containsKey("user-secret-file"),
                 "--user and --user-secret-file must be used together");
         options.replaceAll((option, value) ->
@@ -76,13 +76,13 @@ public final class ProfileCommand extends ParentCommand {
      */
     private static String absolutePath(String option, String value) {
         Path file = Path.of(value);
-        CommandFailure.usageIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
+        CommandFailure.throwUsageErrorIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
         return file.toAbsolutePath().toString();
     }
 
     private static void requireCertificates(Path file) {
         try {
-            var unused = PemCodec.certificates(file, PemFiles.text(file));
+            var unused = PemCodec.parseCertificates(file, PemFiles.readText(file));
         } catch (IOException | GeneralSecurityException e) {
             throw CommandFailure.usage("--tls-ca: " + e.getMessage());
         }
@@ -127,15 +127,16 @@ public final class ProfileCommand extends ParentCommand {
         public void run() {
             ProfileStore profiles = environment(connection).requireProfiles();
             Path file = profiles.file(name);
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     Files.exists(file),
                     "profile '" + name + "' already exists: change it with 'argosy profile alter " + name + "'");
             save(connection, name, Optional.empty());
             connection.show(
                     "ProfileCreated",
-                    JsonDocuments.object().put("name", name).put("file", file.toString()),
+                    JsonDocuments.newObject().put("name", name).put("file", file.toString()),
                     () -> TerminalTable.of(
-                                    Show.FIELDS, Show.rows(connection.clusterOptions(), connection.defaults()::origin))
+                                    Show.FIELDS,
+                                    Show.rows(connection.clusterOptions(), connection.defaults()::valueSourceOf))
                             + "saved in " + file + "; to select it: argosy profile use " + name
                             + System.lineSeparator());
         }
@@ -163,7 +164,9 @@ public final class ProfileCommand extends ParentCommand {
             connection.command().findOption("--profile").setValue(name);
             save(connection, name, before.clusterDirectory());
             Map<String, String> after = profiles.read(name).options();
-            connection.output().list("ProfileOption", Show.rows(after, connection.defaults()::origin), Show.FIELDS);
+            connection
+                    .output()
+                    .printList("ProfileOption", Show.rows(after, connection.defaults()::valueSourceOf), Show.FIELDS);
             ConnectionProfile.OPTIONS.stream()
                     .filter(option -> before.options().containsKey(option) && !after.containsKey(option))
                     .forEach(option -> connection.printNote("argosy: removed --" + option + " from the profile"));
@@ -200,11 +203,11 @@ public final class ProfileCommand extends ParentCommand {
 
         @Override
         public void run() {
-            Optional<String> current = environment(outputOptions).current();
+            Optional<String> current = environment(outputOptions).currentProfileName();
             List<Row> rows = profiles().names().stream()
                     .map(name -> new Row(name, current.equals(Optional.of(name)), read(name)))
                     .toList();
-            outputOptions.output().list("Profile", rows, FIELDS);
+            outputOptions.output().printList("Profile", rows, FIELDS);
             warnIfOverridden();
         }
 
@@ -232,7 +235,7 @@ public final class ProfileCommand extends ParentCommand {
             profiles().setDefault(name);
             outputOptions.showText(
                     "ProfileChosen",
-                    JsonDocuments.object().put("name", name),
+                    JsonDocuments.newObject().put("name", name),
                     name.equals(ProfileStore.NO_PROFILE)
                             ? "commands use no profile"
                             : "commands use profile " + name + ", at "
@@ -261,9 +264,9 @@ public final class ProfileCommand extends ParentCommand {
         @Override
         public void run() {
             List<OptionRow> rows = name == null
-                    ? rows(connection.clusterOptions(), connection.defaults()::origin)
+                    ? rows(connection.clusterOptions(), connection.defaults()::valueSourceOf)
                     : rows(environment(connection).requireProfiles().read(name).options(), option -> "profile " + name);
-            connection.output().list("ProfileOption", rows, FIELDS);
+            connection.output().printList("ProfileOption", rows, FIELDS);
         }
 
         private static List<OptionRow> rows(Map<String, String> options, UnaryOperator<String> origin) {
@@ -287,7 +290,7 @@ public final class ProfileCommand extends ParentCommand {
         public void run() {
             profiles().remove(name);
             outputOptions.showText(
-                    "ProfileRemoved", JsonDocuments.object().put("name", name), "removed profile " + name);
+                    "ProfileRemoved", JsonDocuments.newObject().put("name", name), "removed profile " + name);
         }
     }
 
@@ -319,7 +322,7 @@ public final class ProfileCommand extends ParentCommand {
                     directory);
             connection.showText(
                     "ProfileStarted",
-                    JsonDocuments.object().put("name", written.name()).put("current", written.isCurrent()),
+                    JsonDocuments.newObject().put("name", written.name()).put("current", written.isCurrent()),
                     written.name() + written.profileArgs());
         }
     }

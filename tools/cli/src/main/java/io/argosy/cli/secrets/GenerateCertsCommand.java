@@ -62,7 +62,7 @@ public final class GenerateCertsCommand extends ParentCommand {
         private int days = 365;
 
         Duration validity() {
-            CommandFailure.usageIf(
+            CommandFailure.throwUsageErrorIf(
                     days < 1 || days > CA_VALIDITY.toDays(), "--days must be from 1 to " + CA_VALIDITY.toDays());
             return Duration.ofDays(days);
         }
@@ -71,16 +71,16 @@ public final class GenerateCertsCommand extends ParentCommand {
             return directory.resolve(name + ".pem");
         }
 
-        Path key(String name) {
+        Path keyFile(String name) {
             return directory.resolve(name + ".key");
         }
 
         CertificateAuthority loadOrCreateCa(boolean mayBeNew) {
             try {
                 if (Files.exists(certificateFile(CA_NAME))) {
-                    return CertificateAuthority.read(new PemFiles(certificateFile(CA_NAME), key(CA_NAME)));
+                    return CertificateAuthority.read(new PemFiles(certificateFile(CA_NAME), keyFile(CA_NAME)));
                 }
-                CommandFailure.usageIf(
+                CommandFailure.throwUsageErrorIf(
                         !mayBeNew,
                         "the CA certificate " + certificateFile(CA_NAME)
                                 + " does not exist: create the CA with 'argosy tls init', or pass its directory with --out");
@@ -95,9 +95,9 @@ public final class GenerateCertsCommand extends ParentCommand {
         }
 
         ObjectNode json(String name) {
-            return JsonDocuments.object()
+            return JsonDocuments.newObject()
                     .put("certificate", certificateFile(name).toAbsolutePath().toString())
-                    .put("key", key(name).toAbsolutePath().toString())
+                    .put("key", keyFile(name).toAbsolutePath().toString())
                     .put("authority", certificateFile(CA_NAME).toAbsolutePath().toString());
         }
 
@@ -105,7 +105,7 @@ public final class GenerateCertsCommand extends ParentCommand {
         void write(String name, PrivateKey key, X509Certificate certificate) {
             try {
                 Files.createDirectories(directory);
-                replaceFile(key(name), PemCodec.of(key));
+                replaceFile(keyFile(name), PemCodec.of(key));
                 replaceFile(certificateFile(name), PemCodec.of(certificate));
             } catch (IOException | GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot write to " + directory + ": "
@@ -164,33 +164,33 @@ public final class GenerateCertsCommand extends ParentCommand {
         @Override
         public void run() {
             Duration validity = directory.validity();
-            CommandFailure.usageIf(!configDirectory.isAbsolute(), "--config-dir must be an absolute path");
-            Map<String, List<String>> servers = servers();
+            CommandFailure.throwUsageErrorIf(!configDirectory.isAbsolute(), "--config-dir must be an absolute path");
+            Map<String, List<String>> servers = hostNamesByServer();
             CertificateAuthority authority = directory.loadOrCreateCa(true);
             List<ObjectNode> created = new ArrayList<>();
             servers.forEach((host, names) -> {
                 try {
                     CertificateAuthority.IssuedCertificate issued =
-                            authority.forServer(names, Instant.now(), validity, CertificateDirectory.RANDOM);
+                            authority.issueForServer(names, Instant.now(), validity, CertificateDirectory.RANDOM);
                     directory.write("server-" + host, issued.key(), issued.certificate());
                 } catch (GeneralSecurityException e) {
                     throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
                 }
                 created.add(directory.json("server-" + host).put("host", host));
             });
-            outputOptions.output().list("Certificate", created, () -> instructions(servers.keySet()));
+            outputOptions.output().printList("Certificate", created, () -> instructions(servers.keySet()));
         }
 
         /** Returns the names of each server by its first name, which also names its files. */
-        private Map<String, List<String>> servers() {
+        private Map<String, List<String>> hostNamesByServer() {
             Map<String, List<String>> servers = new LinkedHashMap<>();
             for (String host : hosts) {
                 List<String> names = List.of(host.split("\\+", -1));
-                names.forEach(name -> CommandFailure.usageIf(
+                names.forEach(name -> CommandFailure.throwUsageErrorIf(
                         !name.matches("[A-Za-z0-9_*][A-Za-z0-9._-]*|[0-9a-fA-F:]+"),
                         "--hosts: '" + name + "' is not a valid host name or IP address"));
                 List<String> other = servers.put(names.get(0), names);
-                CommandFailure.usageIf(
+                CommandFailure.throwUsageErrorIf(
                         other != null && !other.equals(names),
                         "--hosts: two servers begin with '" + names.get(0)
                                 + "', so their files would have the same name; put each server's own name first");
@@ -207,7 +207,7 @@ public final class GenerateCertsCommand extends ParentCommand {
             lines.add("# Copy these files. Only the servers' user may read a key.");
             for (String host : servers) {
                 lines.add("#   " + directory.certificateFile("server-" + host) + " to " + certificate + " on " + host);
-                lines.add("#   " + directory.key("server-" + host) + " to " + key + " on " + host);
+                lines.add("#   " + directory.keyFile("server-" + host) + " to " + key + " on " + host);
             }
             Collections.addAll(
                     lines,
@@ -219,7 +219,7 @@ public final class GenerateCertsCommand extends ParentCommand {
                     "client.tlsUsers: " + authority,
                     "# Clients must trust the CA. For the CLI: argosy profile alter NAME --tls-ca "
                             + directory.certificateFile(CA_NAME),
-                    "# Keep " + directory.key(CA_NAME) + " in a safe place: it is the CA's private key.",
+                    "# Keep " + directory.keyFile(CA_NAME) + " in a safe place: it is the CA's private key.",
                     "");
             return String.join(System.lineSeparator(), lines);
         }
@@ -243,12 +243,12 @@ public final class GenerateCertsCommand extends ParentCommand {
 
         @Override
         public void run() {
-            CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(user));
+            CommandFailure.throwUsageErrorIf(ClusterSettingsValidator.nameProblem(user));
             Duration validity = directory.validity();
             CertificateAuthority authority = directory.loadOrCreateCa(false);
             try {
                 CertificateAuthority.IssuedCertificate created =
-                        authority.forUser(user, Instant.now(), validity, CertificateDirectory.RANDOM);
+                        authority.issueForUser(user, Instant.now(), validity, CertificateDirectory.RANDOM);
                 directory.write("user-" + user, created.key(), created.certificate());
             } catch (GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot create a certificate: " + e.getMessage());
@@ -260,7 +260,7 @@ public final class GenerateCertsCommand extends ParentCommand {
                             "argosy: --tls-ca %s --tls-certificate %s --tls-key %s%n",
                             directory.certificateFile(CA_NAME),
                             directory.certificateFile("user-" + user),
-                            directory.key("user-" + user)));
+                            directory.keyFile("user-" + user)));
         }
     }
 }

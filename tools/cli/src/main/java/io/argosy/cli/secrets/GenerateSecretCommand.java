@@ -41,7 +41,7 @@ public final class GenerateSecretCommand extends OfflineCommand implements Runna
         }
         outputOptions.showText(
                 "ClusterSecret",
-                JsonDocuments.object().put("file", file.toAbsolutePath().toString()),
+                JsonDocuments.newObject().put("file", file.toAbsolutePath().toString()),
                 "secretFile: " + file.toAbsolutePath());
     }
 }

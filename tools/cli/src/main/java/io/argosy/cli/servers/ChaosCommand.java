@@ -27,7 +27,7 @@ public final class ChaosCommand extends ParentCommand {
 
         @Unmatched
         @SuppressWarnings("unused") // Accepts any arguments, so that picocli reports no usage error.
-        private String[] words = {};
+        private String[] args = {};
 
         @Override
         public void run() {

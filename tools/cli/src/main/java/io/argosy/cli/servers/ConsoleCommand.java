@@ -44,7 +44,7 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
 
     @Override
     public void run() {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 connection.secretFile().isEmpty(),
                 "the console needs the cluster secret: pass --secret-file or set ARGOSY_SECRET_FILE");
         CountDownLatch stopped = new CountDownLatch(1);

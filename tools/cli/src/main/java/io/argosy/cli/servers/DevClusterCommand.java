@@ -92,7 +92,7 @@ public final class DevClusterCommand implements Runnable {
             paramLabel = "NAME",
             description = "Host name or address to advertise to clients. The default is the value of --host, or"
                     + " 127.0.0.1 if --host is 0.0.0.0")
-    private @Nullable String advertised;
+    private @Nullable String advertisedHost;
 
     @Option(
             names = "--groups",
@@ -100,7 +100,7 @@ public final class DevClusterCommand implements Runnable {
             description = "Number of broker groups, from 1 to " + DevCluster.GROUPS_MAX
                     + ". The first broker group has three replicas, and each additional one has a single"
                     + " replica. By default, the command starts the broker groups that exist in the data directory")
-    private int groups = 1;
+    private int brokerGroupCount = 1;
 
     @Option(
             names = "--restore-to",
@@ -110,7 +110,7 @@ public final class DevClusterCommand implements Runnable {
     private @Nullable String restoreTo;
 
     @Mixin
-    private final AcceptLossOption losses = new AcceptLossOption();
+    private final AcceptLossOption acceptedLosses = new AcceptLossOption();
 
     @Option(
             names = "--backup-limit",
@@ -123,13 +123,16 @@ public final class DevClusterCommand implements Runnable {
     public void run() {
         long startNanos = System.nanoTime();
         Path where = directory.toAbsolutePath().normalize();
-        CommandFailure.usageIf(Files.isRegularFile(where), where + " is a file, but --dir must be a directory");
-        CommandFailure.usageIf(
-                groups < 1 || groups > DevCluster.GROUPS_MAX, "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
-        groups = Math.max(groups, DevCluster.groupsIn(where));
-        Optional<Instant> restoreTime = Optional.ofNullable(restoreTo).map(DevClusterCommand::restoreTime);
-        CommandFailure.usageIf(
-                restoreTime.isEmpty() && !losses.names().isEmpty(), "--accept-loss requires --restore-to");
+        CommandFailure.throwUsageErrorIf(
+                Files.isRegularFile(where), where + " is a file, but --dir must be a directory");
+        CommandFailure.throwUsageErrorIf(
+                brokerGroupCount < 1 || brokerGroupCount > DevCluster.GROUPS_MAX,
+                "--groups must be from 1 to " + DevCluster.GROUPS_MAX);
+        brokerGroupCount = Math.max(brokerGroupCount, DevCluster.groupsIn(where));
+        Optional<Instant> restoreTime = Optional.ofNullable(restoreTo).map(DevClusterCommand::parseRestoreTime);
+        CommandFailure.throwUsageErrorIf(
+                restoreTime.isEmpty() && !acceptedLosses.acceptedLossNames().isEmpty(),
+                "--accept-loss requires --restore-to");
         long backupLimitBytes = backupLimitBytes();
         DevPorts ports;
         DevCluster cluster;
@@ -138,9 +141,10 @@ public final class DevClusterCommand implements Runnable {
             if (restoreTime.isPresent()) {
                 restore(where, ports, restoreTime.get());
             }
-            print("starting a name server and " + (DevPorts.REPLICAS + groups - 1) + " replicas"
-                    + (groups == 1 ? "" : " in " + groups + " broker groups") + ", data in " + where + " ...");
-            cluster = DevCluster.start(where, ports, DevCluster.Hosts.of(host, advertised));
+            print("starting a name server and " + (DevPorts.REPLICAS + brokerGroupCount - 1) + " replicas"
+                    + (brokerGroupCount == 1 ? "" : " in " + brokerGroupCount + " broker groups") + ", data in " + where
+                    + " ...");
+            cluster = DevCluster.start(where, ports, DevCluster.Hosts.of(host, advertisedHost));
         } catch (ServerStartException e) {
             throw CommandFailure.failed(failureMessage(e, where));
         }
@@ -173,7 +177,7 @@ public final class DevClusterCommand implements Runnable {
     }
 
     /** Accepts every time that {@code restore.to} accepts, and also the CLI's short forms such as {@code 10m}. */
-    static Instant restoreTime(String text) {
+    static Instant parseRestoreTime(String text) {
         if (!RestoreTimeParser.isDateWithTime(text)) {
             return TimeArgumentParser.of(text)
                     .orElseThrow(() ->
@@ -199,7 +203,11 @@ public final class DevClusterCommand implements Runnable {
     private void restore(Path where, DevPorts ports, Instant time) {
         print("restoring " + where + " to " + time.truncatedTo(ChronoUnit.SECONDS) + " ...");
         Path replaced = DevCluster.restore(
-                where, ports.withGroups(DevCluster.groupsIn(where)), time, losses.names(), this::print);
+                where,
+                ports.withGroups(DevCluster.groupsIn(where)),
+                time,
+                acceptedLosses.acceptedLossNames(),
+                this::print);
         print("restored; the previous data is kept in " + replaced);
     }
 
@@ -214,20 +222,21 @@ public final class DevClusterCommand implements Runnable {
 
     private DevPorts ports() {
         if (basePort != null) {
-            CommandFailure.usageIf(basePort < 1024 || basePort > 65_400, "--base-port must be from 1024 to 65400");
-            DevPorts wanted = DevPorts.from(basePort).withGroups(groups);
+            CommandFailure.throwUsageErrorIf(
+                    basePort < 1024 || basePort > 65_400, "--base-port must be from 1024 to 65400");
+            DevPorts wanted = DevPorts.from(basePort).withGroups(brokerGroupCount);
             List<Integer> taken = wanted.taken();
             if (!taken.isEmpty()) {
                 throw CommandFailure.failed(DevPorts.inWords(taken) + "; choose another --base-port");
             }
             return wanted;
         }
-        DevPorts usual = DevPorts.usual().withGroups(groups);
+        DevPorts usual = DevPorts.usual().withGroups(brokerGroupCount);
         List<Integer> taken = usual.taken();
         if (taken.isEmpty()) {
             return usual;
         }
-        DevPorts other = DevPorts.free(groups);
+        DevPorts other = DevPorts.free(brokerGroupCount);
         print(DevPorts.inWords(taken) + "; using ports from " + other.namesrv() + " on");
         return other;
     }
@@ -239,7 +248,7 @@ public final class DevClusterCommand implements Runnable {
     }
 
     /** Returns the command for printed examples: {@code argosy} if it is on the PATH, or else the launcher's path. */
-    private static String command() {
+    private static String launcherCommand() {
         for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
             if (!directory.isEmpty() && Files.isExecutable(Path.of(directory, "argosy"))) {
                 return "argosy";
@@ -308,7 +317,7 @@ public final class DevClusterCommand implements Runnable {
             print("broker group " + name
                     + " was removed from the cluster and is not used. To create a new one with that name, delete "
                     + where + File.separator + (name.equals("g1") ? "broker-*" : name) + " and start with --groups "
-                    + groups);
+                    + brokerGroupCount);
         }
     }
 
@@ -344,21 +353,21 @@ public final class DevClusterCommand implements Runnable {
     }
 
     /** Returns a shell command that sets the environment variables with which the CLI connects to this cluster. */
-    static String exportLine(String endpoints, Path secretFile) {
+    static String shellExportLine(String endpoints, Path secretFile) {
         return "export ARGOSY_ENDPOINTS=" + ShellQuoting.quote(endpoints) + " ARGOSY_SECRET_FILE="
                 + ShellQuoting.quote(secretFile.toString());
     }
 
     private void printInstructions(
             DevCluster cluster, Duration took, WebConsoleServer console, Optional<LocalClusterProfile> profile) {
-        String argosy = ShellQuoting.quote(command())
+        String argosy = ShellQuoting.quote(launcherCommand())
                 + profile.map(LocalClusterProfile::profileArgs).orElse("");
         String endpoints = cluster.advertisedEndpoints();
         var out = spec.commandLine().getOut();
         out.printf(Locale.ROOT, "Argosy is ready after %.1f s at %s%n", took.toMillis() / 1000.0, endpoints);
         out.println();
         out.println("Try, in another terminal:");
-        String export = "  " + exportLine(endpoints, cluster.secretFile());
+        String export = "  " + shellExportLine(endpoints, cluster.secretFile());
         if (profile.isEmpty()) {
             out.println(export);
         }

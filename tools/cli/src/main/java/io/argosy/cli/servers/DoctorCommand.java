@@ -36,35 +36,36 @@ import picocli.CommandLine.Option;
 public final class DoctorCommand extends OfflineCommand implements Callable<Integer> {
 
     private static final OutputFields<SystemCheckResult> CHECKS = new OutputFields<SystemCheckResult>()
-            .columnAndJson("CHECK", "check", SystemCheckResult::check)
+            .columnAndJson("CHECK", "check", SystemCheckResult::checkName)
             .columnAndJson(
                     "RESULT", "result", finding -> finding.verdict().name().toLowerCase(Locale.ROOT))
-            .columnAndJson("IS", "found", SystemCheckResult::found, ColumnLayout.PLAIN.wrapped())
+            .columnAndJson("IS", "found", SystemCheckResult::actualValue, ColumnLayout.PLAIN.wrapped())
             .columnAndJson("SHOULD BE", "wanted", SystemCheckResult::expected, ColumnLayout.PLAIN.wrapped())
             .jsonIfSet("why", SystemCheckResult::reason)
             .jsonIfSet("fix", SystemCheckResult::fix);
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file of the broker")
-    private @Nullable Path config;
+    private @Nullable Path configFile;
 
     @Option(
             names = "--root",
             paramLabel = "DIR",
             description = "Read kernel settings from DIR/proc and DIR/sys instead of /proc and /sys. This option"
                     + " also skips the fsync measurement")
-    private Path root = BrokerDoctor.ROOT;
+    private Path fileSystemRoot = BrokerDoctor.ROOT;
 
     @Override
     public Integer call() {
-        CommandFailure.usageIf(!Files.isDirectory(root), "--root must be a directory, but " + root + " is not");
+        CommandFailure.throwUsageErrorIf(
+                !Files.isDirectory(fileSystemRoot), "--root must be a directory, but " + fileSystemRoot + " is not");
         List<SystemCheckResult> findings = new BrokerDoctor(
-                        root,
+                        fileSystemRoot,
                         RootCommandOptions.environmentOf(outputOptions.command())
                                 .environment())
-                .runAllChecks(Optional.ofNullable(config));
+                .runAllChecks(Optional.ofNullable(configFile));
         boolean healthy = findings.stream().noneMatch(SystemCheckResult::isProblem);
-        ObjectNode body = JsonDocuments.object().put("healthy", healthy);
-        body.set("checks", CHECKS.array(findings));
+        ObjectNode body = JsonDocuments.newObject().put("healthy", healthy);
+        body.set("checks", CHECKS.toJsonArray(findings));
         outputOptions.show("Doctor", body, () -> TerminalTable.of(CHECKS, findings) + suggestedFixes(findings));
         return healthy ? CliExitCodes.OK : CliExitCodes.PARTIAL;
     }
@@ -78,7 +79,7 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
         StringBuilder text = new StringBuilder(System.lineSeparator());
         open.forEach(finding -> text.append(String.format(
                 "%s %s: %s%n    %s%n",
-                finding.isProblem() ? "!!" : "note:", finding.check(), finding.reason(), finding.fix())));
+                finding.isProblem() ? "!!" : "note:", finding.checkName(), finding.reason(), finding.fix())));
         if (open.stream().anyMatch(finding -> finding.fix().contains("sysctl"))) {
             text.append(String.format(
                     "sysctl settings last only until a reboot: also add them to /etc/sysctl.d/argosy.conf.%n"));

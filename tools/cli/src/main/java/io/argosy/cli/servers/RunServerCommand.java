@@ -29,7 +29,7 @@ public abstract class RunServerCommand implements Runnable {
 
     @Option(names = "--config", paramLabel = "FILE", description = "Configuration file in YAML format")
     @SuppressWarnings("UnusedVariable")
-    private @Nullable Path config;
+    private @Nullable Path configFile;
 
     @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Override a configuration key. Can be repeated")
     @SuppressWarnings("UnusedVariable")
@@ -37,7 +37,7 @@ public abstract class RunServerCommand implements Runnable {
 
     @Option(names = "--check", description = "Validate the configuration and exit")
     @SuppressWarnings("UnusedVariable")
-    private boolean check;
+    private boolean checkOnly;
 
     /** Runs a server if the first argument is {@code broker} or {@code namesrv}, and returns false otherwise. */
     public static boolean tryRun(String[] args) {

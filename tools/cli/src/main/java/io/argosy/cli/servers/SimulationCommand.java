@@ -16,7 +16,7 @@ public final class SimulationCommand implements Runnable {
 
     @Unmatched
     @SuppressWarnings("unused") // Accepts any arguments, so that picocli reports no usage error.
-    private String[] words = {};
+    private String[] args = {};
 
     @Override
     public void run() {

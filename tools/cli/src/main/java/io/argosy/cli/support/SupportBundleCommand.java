@@ -45,12 +45,12 @@ public final class SupportBundleCommand extends ClusterClientCommand implements 
             required = true,
             paramLabel = "FILE",
             description = "ZIP file to create, or - for standard output")
-    private Path out = STANDARD_OUTPUT;
+    private Path outputFile = STANDARD_OUTPUT;
 
     @Override
     public Integer call() {
-        boolean toFile = !out.equals(STANDARD_OUTPUT);
-        CommandFailure.usageIf(
+        boolean toFile = !outputFile.equals(STANDARD_OUTPUT);
+        CommandFailure.throwUsageErrorIf(
                 !toFile && connection.isTerminal(),
                 "--out - writes a ZIP file to standard output, which is a terminal: redirect it to a file. With"
                         + " 'kubectl exec' or 'docker exec', omit -t");
@@ -59,15 +59,15 @@ public final class SupportBundleCommand extends ClusterClientCommand implements 
             List<String> missing = toFile ? writeFile(admin, groups) : writeStandardOutput(admin, groups);
             missing.forEach(part -> connection.printNote("warning: missing from the bundle: " + part));
             if (toFile) {
-                ObjectNode body = JsonDocuments.object().put("file", out.toString());
+                ObjectNode body = JsonDocuments.newObject().put("file", outputFile.toString());
                 missing.forEach(body.putArray("missing")::add);
-                connection.showText("SupportBundle", body, "wrote " + out);
+                connection.showText("SupportBundle", body, "wrote " + outputFile);
             }
             return missing.isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;
         } catch (FileAlreadyExistsException e) {
-            throw CommandFailure.usage(out + " already exists; delete it or choose another name");
+            throw CommandFailure.usage(outputFile + " already exists; delete it or choose another name");
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write " + out + ": " + FileErrorText.of(e));
+            throw CommandFailure.failed("cannot write " + outputFile + ": " + FileErrorText.of(e));
         }
     }
 
@@ -78,12 +78,12 @@ public final class SupportBundleCommand extends ClusterClientCommand implements 
                             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
                         }
                         : new FileAttribute<?>[0];
-        OutputStream file = Channels.newOutputStream(
-                Files.newByteChannel(out, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), ownerOnly));
+        OutputStream file = Channels.newOutputStream(Files.newByteChannel(
+                outputFile, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), ownerOnly));
         try (file) {
             return new SupportBundleWriter(file, admin).write(groups);
         } catch (IOException | RuntimeException e) {
-            Files.delete(out);
+            Files.delete(outputFile);
             throw e;
         }
     }

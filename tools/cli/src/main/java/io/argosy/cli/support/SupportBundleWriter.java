@@ -60,7 +60,7 @@ final class SupportBundleWriter {
         List<CommandFailure> rejections = new ArrayList<>();
         for (Group group : groups) {
             for (ReplicaResult<DiagnosticsResponse> result :
-                    admin.requestEach(group.replicas(), SupportBundleWriter::diagnostics)) {
+                    admin.requestEachReplica(group.replicas(), SupportBundleWriter::fetchDiagnostics)) {
                 addReplica(group, result);
                 result.failure().filter(CommandFailure::isRejected).ifPresent(rejections::add);
             }
@@ -82,13 +82,13 @@ final class SupportBundleWriter {
                         .document()
                         .toPrettyString());
         addPart("export.yaml", fanOut -> new ExportConfig().run(admin, fanOut).yaml());
-        add("README.txt", redactor.redact(readme()));
+        addFile("README.txt", redactor.redact(readme()));
         zip.finish();
         zip.flush();
         return List.copyOf(missingParts);
     }
 
-    private static DiagnosticsResponse diagnostics(AdminBlockingStub stub) {
+    private static DiagnosticsResponse fetchDiagnostics(AdminBlockingStub stub) {
         try {
             return stub.diagnostics(DiagnosticsRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
@@ -106,7 +106,7 @@ final class SupportBundleWriter {
                         reason -> missingParts.add("replica " + group.name() + "/" + id + ": " + reason.getMessage()));
         for (DiagnosticFile file :
                 result.response().map(DiagnosticsResponse::getFilesList).orElse(List.of())) {
-            add(group.name() + "/replica-" + id + "/" + file.getName(), file.getText());
+            addFile(group.name() + "/replica-" + id + "/" + file.getName(), file.getText());
         }
     }
 
@@ -117,7 +117,7 @@ final class SupportBundleWriter {
     private void addPart(String name, Function<BrokerGroupFanOut, String> query) throws IOException {
         try {
             String text = query.apply(new BrokerGroupFanOut(warning -> missingParts.add(name + ": " + warning)));
-            add(name, redactor.redact(text, FILE_CHARS_MAX));
+            addFile(name, redactor.redact(text, FILE_CHARS_MAX));
         } catch (CommandFailure | ArgosyException e) {
             missingParts.add(name + ": " + e.getMessage());
         }
@@ -130,7 +130,7 @@ final class SupportBundleWriter {
         return text.toString();
     }
 
-    private void add(String path, String text) throws IOException {
+    private void addFile(String path, String text) throws IOException {
         if (!SAFE_PATH.matcher(path).matches()) {
             missingParts.add("a file with the unsafe name " + path);
             return;

@@ -64,14 +64,14 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
 
     @Override
     protected void validateArgs() {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 purgeDeleted && name.isEmpty(), "the name is empty; specify the name of the deleted topic to purge");
         confirmation.requireConfirmed(
-                connection.cluster(),
+                connection.clusterLabel(),
                 () -> purgeDeleted
                         ? "this permanently purges every deleted topic named " + name + ", so that none can be restored"
                         : connection.hasAdminCredentials()
-                                ? describeLoss()
+                                ? describeDataLoss()
                                 : "this deletes all messages of topic " + name);
     }
 
@@ -87,17 +87,17 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                 .setName(name)
                 .setForGood(permanently)
                 .build();
-        List<GroupResult<DeleteTopicResponse>> responses = fanOut.send(
+        List<GroupResult<DeleteTopicResponse>> responses = fanOut.sendChange(
                 admin, descriptions.stream().map(GroupResult::group).toList(), stub -> stub.deleteTopic(request));
         List<Group> done = responses.stream().map(GroupResult::group).toList();
         List<GroupResult<DescribeTopicResponse>> deleted = descriptions.stream()
                 .filter(place -> done.contains(place.group()))
                 .toList();
         DescribeTopicResponse before = merge(deleted);
-        ObjectNode body = JsonDocuments.object()
+        ObjectNode body = JsonDocuments.newObject()
                 .put("name", name)
-                .put("brokerGroup", BrokerGroupFanOut.names(deleted))
-                .put("messages", BrokerGroupAdmin.messages(before))
+                .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(deleted))
+                .put("messages", BrokerGroupAdmin.messageCount(before))
                 .put("waitingMessages", before.getWaitingMessages())
                 .put("openTransactions", before.getOpenTransactions());
         long untilMillis = responses.stream()
@@ -105,7 +105,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                 .min()
                 .orElse(0);
         if (untilMillis != 0) {
-            body.put("until", DeletedResource.time(untilMillis).toString());
+            body.put("until", DeletedResource.toInstant(untilMillis).toString());
         }
         connection.showText(
                 "TopicDeleted",
@@ -120,7 +120,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     private void purge(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<DeletedResource> all = DeletedResource.Kind.TOPIC.find(admin, fanOut, name);
         fanOut.requireAllAvailable("so nothing was deleted");
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 all.isEmpty(),
                 "there is no deleted topic " + name + "; 'argosy topic list --deleted' lists the deleted topics");
         for (DeletedResource deleted : all) {
@@ -134,7 +134,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
                 all.stream().mapToLong(deleted -> deleted.info().getMessages()).sum();
         connection.showText(
                 "DeletedTopicGone",
-                JsonDocuments.object().put("name", name).put("messages", messages),
+                JsonDocuments.newObject().put("name", name).put("messages", messages),
                 "permanently purged deleted topic " + name + ": " + TextFormatting.count(messages, "message"));
     }
 
@@ -145,8 +145,9 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     private static List<GroupResult<DescribeTopicResponse>> describeAll(
             AdminClient admin, BrokerGroupFanOut fanOut, Function<Group, DescribeTopicResponse> describe) {
         List<Group> groups = fanOut.groups(admin);
-        List<GroupResult<DescribeTopicResponse>> descriptions =
-                groups.size() == 1 ? fanOut.query(admin, groups, describe) : fanOut.request(admin, groups, describe);
+        List<GroupResult<DescribeTopicResponse>> descriptions = groups.size() == 1
+                ? fanOut.query(admin, groups, describe)
+                : fanOut.queryWithLeaderCheck(admin, groups, describe);
         fanOut.requireAllAvailable("so nothing was deleted");
         return descriptions;
     }
@@ -191,10 +192,10 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      * Describes the data that the deletion would remove, for the confirmation prompt. Throws if the topic does not
      * exist or a broker group is unavailable.
      */
-    private String describeLoss() {
+    private String describeDataLoss() {
         try (AdminClient admin = connection.admin()) {
             BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
-            return describeLoss(
+            return describeDataLoss(
                     merge(describeAll(
                             admin,
                             fanOut,
@@ -203,7 +204,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    static String describeLoss(DescribeTopicResponse topic, boolean permanently) {
+    static String describeDataLoss(DescribeTopicResponse topic, boolean permanently) {
         StringBuilder text = new StringBuilder(
                 "this deletes topic " + topic.getTopic().getName() + " and its " + contentSummary(topic));
         String undo = topic.getCanComeBack()
@@ -236,7 +237,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     /** Summarizes the topic's contents, such as "3 messages, 20 delayed messages and 1 open transaction". */
     private static String contentSummary(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
-        parts.add(TextFormatting.count(BrokerGroupAdmin.messages(topic), "message"));
+        parts.add(TextFormatting.count(BrokerGroupAdmin.messageCount(topic), "message"));
         if (topic.getWaitingMessages() > 0) {
             parts.add(TextFormatting.count(topic.getWaitingMessages(), "delayed message"));
         }

@@ -46,8 +46,8 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
             return switch (this) {
                 case written -> descendingBy(row -> row.topic().figures().map(TopicFigures::getWritten));
                 case messages -> descendingBy(row -> row.topic().figures().map(TopicFigures::getMessages));
-                case stored -> descendingBy(row -> row.total().storedBytes());
-                case unread -> descendingBy(row -> row.total().unreadBytes());
+                case stored -> descendingBy(row -> row.usageAcrossBrokerGroups().storedBytes());
+                case unread -> descendingBy(row -> row.usageAcrossBrokerGroups().unreadBytes());
                 case name -> Comparator.comparing(row -> row.topic().name());
             };
         }
@@ -69,17 +69,17 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
     @Option(
             names = "--deleted",
             description = "List the deleted topics that can be restored, most recently deleted first")
-    private boolean deleted;
+    private boolean listDeleted;
 
     @Override
     protected void validateArgs() {
-        CommandFailure.usageIf(deleted && order != null, "--deleted cannot be combined with --sort");
+        CommandFailure.throwUsageErrorIf(listDeleted && order != null, "--deleted cannot be combined with --sort");
     }
 
     @Override
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-        if (deleted) {
-            connection.output().list(new ListDeletedResources(DeletedResource.Kind.TOPIC).run(admin, fanOut));
+        if (listDeleted) {
+            connection.output().printList(new ListDeletedResources(DeletedResource.Kind.TOPIC).run(admin, fanOut));
             return;
         }
         ListResult<Row> topics = new ListTopics().run(admin, fanOut);
@@ -87,12 +87,14 @@ public final class ListTopicsCommand extends MultiBrokerGroupCommand {
             topics.items().sort(order.comparator());
         }
         List<LogUsage> logs = LogUsage.of(topics.items());
-        connection.output().list(topics, () -> TerminalTable.of(topics.fields(), topics.items()) + logTable(logs));
-        connection.noteIfEmptyForUser(topics.items());
+        connection
+                .output()
+                .printList(topics, () -> TerminalTable.of(topics.fields(), topics.items()) + formatLogUsageTable(logs));
+        connection.printPermissionHintIfEmpty(topics.items());
     }
 
     /** Returns an empty line and the table of the logs, or nothing if no broker group has reported its log. */
-    static String logTable(List<LogUsage> logs) {
+    static String formatLogUsageTable(List<LogUsage> logs) {
         return logs.isEmpty() ? "" : System.lineSeparator() + TerminalTable.of(LogUsage.FIELDS, logs);
     }
 }

@@ -43,7 +43,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
     @Option(
             names = "--all",
             description = "Spread all topics that can be spread, and list the topics that received new queues")
-    private boolean all;
+    private boolean allTopics;
 
     @Option(
             names = {"-q", "--queues"},
@@ -54,8 +54,8 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
 
     @Override
     protected void validateArgs() {
-        CommandFailure.usageIf(all != name.isEmpty(), "specify either a topic or --all");
-        CommandFailure.usageIf(queues != null && queues < 1, "--queues must be 1 or more");
+        CommandFailure.throwUsageErrorIf(allTopics != name.isEmpty(), "specify either a topic or --all");
+        CommandFailure.throwUsageErrorIf(queues != null && queues < 1, "--queues must be 1 or more");
     }
 
     @Override
@@ -64,36 +64,37 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
         List<GroupResult<List<TopicInfo>>> lists = fanOut.query(
                 admin,
                 admin.groups(),
-                brokerGroup -> all
+                brokerGroup -> allTopics
                         ? admin.forGroup(brokerGroup).topics()
                         : CreateTopic.find(admin, brokerGroup, name).stream().toList());
         Map<String, List<GroupResult<TopicInfo>>> topics = new TreeMap<>();
         lists.forEach(list -> list.response()
                 .forEach(topic -> topics.computeIfAbsent(topic.getName(), first -> new ArrayList<>())
                         .add(new GroupResult<>(list.group(), topic))));
-        if (!all && topics.isEmpty()) {
+        if (!allTopics && topics.isEmpty()) {
             fanOut.requireAllAvailable("no other broker group has topic " + name);
             throw CommandFailure.notFound("there is no topic " + name + "; 'argosy topic list' lists the topics");
         }
-        List<Group> targets = BrokerGroupChooser.notDraining(lists.stream()
+        List<Group> targets = BrokerGroupChooser.nonDrainingGroups(lists.stream()
                 .map(GroupResult::group)
                 .filter(group -> wanted.contains(group.name()))
                 .toList());
         List<Row> rows = new ArrayList<>();
         for (List<GroupResult<TopicInfo>> parts : topics.values()) {
-            List<GroupResult<TopicInfo>> added = spread(admin, fanOut, new TopicSettingsByBrokerGroup(parts), targets);
-            if (!all) {
+            List<GroupResult<TopicInfo>> added =
+                    spreadToBrokerGroups(admin, fanOut, new TopicSettingsByBrokerGroup(parts), targets);
+            if (!allTopics) {
                 added.forEach(place -> TopicRouteWaiter.awaitRoute(connection.config(), name, place));
             }
-            if (!all || !added.isEmpty()) {
+            if (!allTopics || !added.isEmpty()) {
                 parts.addAll(added);
                 rows.addAll(new TopicSettingsByBrokerGroup(parts).rows());
             }
         }
-        connection.output().list("Topic", rows, ListTopics.FIELDS);
+        connection.output().printList("Topic", rows, ListTopics.FIELDS);
     }
 
-    private List<GroupResult<TopicInfo>> spread(
+    private List<GroupResult<TopicInfo>> spreadToBrokerGroups(
             AdminClient admin, BrokerGroupFanOut fanOut, TopicSettingsByBrokerGroup topic, List<Group> targets) {
         List<Group> without = targets.stream()
                 .filter(group -> !topic.groups().contains(group))
@@ -102,7 +103,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             return List.of();
         }
         TopicInfo settings = topic.newestSettings();
-        if (all && TopicBrokerGroupSpreader.problem(settings).isPresent()) {
+        if (allTopics && TopicBrokerGroupSpreader.reasonNotToSpread(settings).isPresent()) {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
                 connection.printNote(
                         "note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
@@ -113,7 +114,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             OptionalInt count = queues == null ? OptionalInt.empty() : OptionalInt.of(queues);
             return TopicBrokerGroupSpreader.spread(admin, fanOut, settings.getName(), topic.groups(), without, count);
         } catch (CommandFailure e) {
-            if (!all || !e.isRejected()) {
+            if (!allTopics || !e.isRejected()) {
                 throw e;
             }
             fanOut.reportSkipped("topic " + settings.getName(), e);

@@ -31,9 +31,10 @@ public final class TopicBrokerGroupSpreader {
     private TopicBrokerGroupSpreader() {}
 
     /** Returns why the topic cannot span more broker groups, or empty if it can. */
-    public static Optional<String> problem(TopicInfo topic) {
+    public static Optional<String> reasonNotToSpread(TopicInfo topic) {
         if (topic.getType() == TopicType.TOPIC_TYPE_FIFO) {
-            return Optional.of("topic " + topic.getName() + " is of type fifo, and " + TopicChangePlanner.FIFO_IN_ONE);
+            return Optional.of("topic " + topic.getName() + " is of type fifo, and "
+                    + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
         }
         return ResourceNames.creatableBySend(topic.getName())
                 ? Optional.empty()
@@ -56,13 +57,13 @@ public final class TopicBrokerGroupSpreader {
             List<Group> hosts,
             List<Group> targets,
             OptionalInt queues) {
-        SpreadTopicRequest request = request(admin, fanOut, topic, hosts, queues);
-        CommandFailure.rejectIf(problem(request.getLike()));
+        SpreadTopicRequest request = buildRequest(admin, fanOut, topic, hosts, queues);
+        CommandFailure.rejectIfPresent(reasonNotToSpread(request.getLike()));
         return send(admin, fanOut, request, targets);
     }
 
     /** Returns the request that {@link #spread} would send to each target. */
-    public static SpreadTopicRequest request(
+    public static SpreadTopicRequest buildRequest(
             AdminClient admin, BrokerGroupFanOut fanOut, String topic, List<Group> hosts, OptionalInt queues) {
         DescribeTopicRequest describeRequest = DescribeTopicRequest.newBuilder()
                 .setName(topic)
@@ -76,7 +77,7 @@ public final class TopicBrokerGroupSpreader {
                 "or restart the name servers if the broker group is permanently gone");
         Map<String, TopicReader> readers = new TreeMap<>();
         for (GroupResult<DescribeTopicResponse> part : described) {
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     !part.response().getAllReaders(),
                     "broker group " + part.group().name() + " did not list all consumer groups of topic " + topic
                             + ". The unlisted consumer groups would miss messages in the new queues. Run the command as"
@@ -98,7 +99,7 @@ public final class TopicBrokerGroupSpreader {
 
     private static List<GroupResult<TopicInfo>> send(
             AdminClient admin, BrokerGroupFanOut fanOut, SpreadTopicRequest request, List<Group> targets) {
-        List<GroupResult<TopicInfo>> created = fanOut.change(
+        List<GroupResult<TopicInfo>> created = fanOut.applyChange(
                 admin,
                 targets,
                 brokerGroup -> admin.request(
@@ -109,7 +110,7 @@ public final class TopicBrokerGroupSpreader {
                                         : response.getStatus())
                         .getTopic());
         for (GroupResult<TopicInfo> part : created) {
-            TopicChangePlanner.ignoredReserveError(
+            TopicChangePlanner.errorIfReservedSpaceIgnored(
                             request.getLike().getReserveBytes(), part.group().name(), part.response())
                     .ifPresent(problem -> fanOut.printNote("warning: the new queues have no reserve: " + problem));
         }

@@ -59,7 +59,7 @@ public final class TopicCommand extends ParentCommand {
                 description = "Number of broker groups that host the topic (default: 1, or as many as --broker-group"
                         + " lists). With several broker groups, sends continue while one of them is down. However, a"
                         + " retry by a RocketMQ gRPC client can then store a message twice")
-        private @Nullable Integer groups;
+        private @Nullable Integer brokerGroupCount;
 
         @Option(
                 names = "--retention",
@@ -93,7 +93,7 @@ public final class TopicCommand extends ParentCommand {
             return new CreateTopic(
                     name,
                     queues,
-                    groups,
+                    brokerGroupCount,
                     retention,
                     whenFull.policy(),
                     reserve.bytes().orElse(0L),
@@ -121,7 +121,7 @@ public final class TopicCommand extends ParentCommand {
                     () -> TerminalTable.of(ListTopics.FIELDS, found.topic().rows())
                             + System.lineSeparator()
                             + TerminalTable.of(DescribeTopic.USAGE_FIELDS, found.usageRows())
-                            + ListTopicsCommand.logTable(found.logs())
+                            + ListTopicsCommand.formatLogUsageTable(found.logs())
                             + System.lineSeparator()
                             + TerminalTable.of(DescribeTopic.QUEUES, found.queues()));
         }

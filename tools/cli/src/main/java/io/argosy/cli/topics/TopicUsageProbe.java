@@ -47,7 +47,7 @@ public final class TopicUsageProbe {
             Duration age = topic.hasNewestMessageAgeMillis()
                     ? Duration.ofMillis(topic.getNewestMessageAgeMillis())
                     : RECENT_SEND_WINDOW;
-            Optional<String> use = reportedUse(topic);
+            Optional<String> use = usageReportedByBroker(topic);
             if (use.isPresent() || age.compareTo(RECENT_SEND_WINDOW) >= 0) {
                 return use;
             }
@@ -62,7 +62,7 @@ public final class TopicUsageProbe {
         }
     }
 
-    private static Optional<String> reportedUse(DescribeTopicResponse topic) {
+    private static Optional<String> usageReportedByBroker(DescribeTopicResponse topic) {
         if (topic.getHasClients()) {
             return Optional.of("a connected client uses it");
         }

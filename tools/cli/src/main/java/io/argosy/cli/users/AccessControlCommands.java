@@ -55,7 +55,7 @@ public final class AccessControlCommands {
         private @Nullable AccessControlMode mode;
 
         @Option(names = "--yes", description = "Switch to mode 'on' even if clients lack permissions that they need")
-        private boolean yes;
+        private boolean confirmed;
 
         @Override
         public void run() {
@@ -68,7 +68,7 @@ public final class AccessControlCommands {
                 } else {
                     if (wanted == AccessControlMode.ON) {
                         editor.requireAllGroups();
-                        if (!yes) {
+                        if (!confirmed) {
                             requireNoMissingPermissions(
                                     admin, connection, AccessControlMode.of(editor.read()), "--yes");
                         }
@@ -81,7 +81,7 @@ public final class AccessControlCommands {
             AccessControlMode now = AccessControlMode.of(settings);
             connection.show(
                     "Access",
-                    JsonDocuments.object().put("access", now.label()),
+                    JsonDocuments.newObject().put("access", now.label()),
                     () -> now.label() + ": " + now.description + System.lineSeparator()
                             + (now == AccessControlMode.ON && !settings.getSignaturesEnd()
                                     ? "client signatures do not expire yet: run 'argosy cluster access on' to make them expire"
@@ -100,26 +100,26 @@ public final class AccessControlCommands {
         if (now == AccessControlMode.ON) {
             return;
         }
-        String anyway = " " + override + " to enable access control anyway for " + connection.cluster();
-        CommandFailure.rejectIf(
+        String anyway = " " + override + " to enable access control anyway for " + connection.clusterLabel();
+        CommandFailure.rejectIfPresent(
                 now == AccessControlMode.OFF,
                 "access control is off, so Argosy cannot tell which clients mode 'on' would reject. To"
                         + " find out, first run 'argosy cluster access log'. Alternatively, add" + anyway);
-        AclCommand.MissingPermissions counted = AclCommand.fetchMissing(admin, connection, false);
+        AclCommand.MissingPermissions counted = AclCommand.fetchMissingPermissions(admin, connection, false);
         if (!counted.allResponded()) {
             throw CommandFailure.rejected(
                     "not all replicas reported which permissions their clients lack. Try again when all"
                             + " replicas respond, or add" + anyway);
         }
         List<MissingRight> missing = counted.rights().stream()
-                .filter(right -> !AclCommand.isOfUnknownKey(right))
+                .filter(right -> !AclCommand.hasUnknownAccessKey(right))
                 .toList();
         if (!missing.isEmpty()) {
             throw CommandFailure.rejected("clients lack " + missing.size()
                     + " permissions that they need, so their requests would be rejected. Grant the permissions"
                     + " that 'argosy acl missing' lists, or add" + anyway);
         }
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 counted.incomplete(),
                 "the list of missing permissions overflowed, so clients may lack permissions that it does"
                         + " not show. Reset the list with 'argosy acl missing --clear' and let all clients run for"
@@ -155,11 +155,11 @@ public final class AccessControlCommands {
         @Override
         public void run() {
             try (AdminClient admin = connection.admin()) {
-                new ClusterSettingsEditor(admin, connection::printNote).moveHomeTo(admin.group(name), replace);
+                new ClusterSettingsEditor(admin, connection::printNote).moveOwnershipTo(admin.group(name), replace);
             }
             connection.showText(
                     "SettingsHome",
-                    JsonDocuments.object().put("home", name),
+                    JsonDocuments.newObject().put("home", name),
                     "broker group " + name + " now handles changes to users and permissions");
         }
     }
@@ -179,7 +179,7 @@ public final class AccessControlCommands {
     public static final class Rekey extends ClusterClientCommand implements Callable<Integer> {
 
         @ArgGroup(multiplicity = "1")
-        private final RotationOptions other = new RotationOptions();
+        private final RotationOptions rotationOptions = new RotationOptions();
 
         /**
          * The mutually exclusive options of {@code cluster rekey}. They either finish a rotation of the cluster secret,
@@ -191,38 +191,41 @@ public final class AccessControlCommands {
                     description =
                             "Retire the older of the two secrets in --secret-file. The command is rejected while any server"
                                     + " lacks the newer secret")
-            private boolean end;
+            private boolean endRotation;
 
             @Option(
                     names = "--new-secret-file",
                     paramLabel = "FILE",
                     description = "File that contains the new cluster secret")
-            private @Nullable Path next;
+            private @Nullable Path nextSecretFile;
 
             @Option(
                     names = "--old-secret-file",
                     paramLabel = "FILE",
                     description = "File that contains the previous cluster secret")
-            private @Nullable Path old;
+            private @Nullable Path oldSecretFile;
         }
 
         @Override
         public Integer call() {
-            if (other.end) {
+            if (rotationOptions.endRotation) {
                 return end();
             }
-            ClusterSecret given = other.next != null ? load(other.next) : load(other.old);
+            ClusterSecret given = rotationOptions.nextSecretFile != null
+                    ? load(rotationOptions.nextSecretFile)
+                    : load(rotationOptions.oldSecretFile);
             try (AdminClient admin = connection.admin()) {
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (editor.read().getLockedKeysCount() > 0) {
                     ClusterSecret now = admin.secret();
-                    editor.change(draft ->
-                            draft.addClusterSecret(other.next != null ? given : now, other.next != null ? now : given));
+                    editor.change(draft -> draft.addClusterSecret(
+                            rotationOptions.nextSecretFile != null ? given : now,
+                            rotationOptions.nextSecretFile != null ? now : given));
                 }
             }
             connection.showText(
                     "ClusterSecret",
-                    JsonDocuments.object().put("ready", true),
+                    JsonDocuments.newObject().put("ready", true),
                     "ready: both cluster secrets can decrypt the users' secrets");
             return CliExitCodes.OK;
         }
@@ -230,8 +233,8 @@ public final class AccessControlCommands {
         private int end() {
             try (AdminClient admin = connection.admin()) {
                 ClusterSecret both = admin.secret();
-                CommandFailure.usageIf(
-                        both.count() == 1,
+                CommandFailure.throwUsageErrorIf(
+                        both.secretCount() == 1,
                         "the --secret-file has only one secret. Add a line with --- and a line with the new"
                                 + " secret, copy the file to all servers, and run this command again");
                 requireSecretDeployed(admin, both.newest());
@@ -242,7 +245,7 @@ public final class AccessControlCommands {
             }
             connection.showText(
                     "ClusterSecret",
-                    JsonDocuments.object().put("ready", true).put("ended", true),
+                    JsonDocuments.newObject().put("ready", true).put("ended", true),
                     "ready: the older cluster secret can no longer decrypt the users' secrets. Now remove the"
                             + " older secret and the --- line from the secret file of each server");
             return CliExitCodes.OK;
@@ -255,7 +258,7 @@ public final class AccessControlCommands {
         private void requireSecretDeployed(AdminClient admin, ClusterSecret newest) {
             Map<String, String> servers = new TreeMap<>();
             for (Group group : admin.groups()) {
-                for (ReplicaResult<DescribeReplicaResponse> result : admin.describeEach(group)) {
+                for (ReplicaResult<DescribeReplicaResponse> result : admin.describeEachReplica(group)) {
                     servers.put(
                             result.replica().adminAddress(),
                             "replica " + group.name() + "/" + result.replica().replicaId());
@@ -266,7 +269,7 @@ public final class AccessControlCommands {
                 }
             }
             ClusterSecretTransport transport =
-                    new ClusterSecretTransport(newest, connection.config().peerFiles(), admin.timeout());
+                    new ClusterSecretTransport(newest, connection.config().peerTlsFiles(), admin.timeout());
             List<String> without = new ArrayList<>();
             List<String> unresponsive = new ArrayList<>();
             servers.forEach((address, name) -> {

@@ -127,7 +127,7 @@ public final class AclCommand extends ParentCommand {
         @Option(
                 names = "--yes",
                 description = "Suppress the warning that appears when you grant the manage permission to all users")
-        private boolean yes;
+        private boolean confirmed;
 
         @Override
         public void run() {
@@ -137,7 +137,7 @@ public final class AclCommand extends ParentCommand {
                     draft.settings.addGrants(grant);
                 }
             });
-            if (!yes && arguments.user.equals(AccessTable.EVERYONE) && arguments.action == Action.MANAGE) {
+            if (!confirmed && arguments.user.equals(AccessTable.WILDCARD_USER) && arguments.action == Action.MANAGE) {
                 connection.printNote("warning: every user can now " + arguments.permission()
                         + ", so any user can change or delete resources that others need. Undo this with 'argosy acl"
                         + " revoke', and grant the permission to specific users instead");
@@ -171,7 +171,7 @@ public final class AclCommand extends ParentCommand {
     }
 
     private static void requireUser(ClusterSettings settings, String name) {
-        if (!name.equals(AccessTable.EVERYONE)
+        if (!name.equals(AccessTable.WILDCARD_USER)
                 && settings.getUsersList().stream()
                         .noneMatch(user -> user.getName().equals(name))) {
             throw UserCommand.unknownUser(name);
@@ -195,9 +195,9 @@ public final class AclCommand extends ParentCommand {
             List<Grant> grants = settings.getGrantsList().stream()
                     .filter(grant -> user == null
                             || grant.getUser().equals(user)
-                            || grant.getUser().equals(AccessTable.EVERYONE))
+                            || grant.getUser().equals(AccessTable.WILDCARD_USER))
                     .toList();
-            connection.output().list("Right", grants, FIELDS);
+            connection.output().printList("Right", grants, FIELDS);
         }
     }
 
@@ -215,8 +215,8 @@ public final class AclCommand extends ParentCommand {
         @Override
         public Integer call() {
             AccessPermission permission = arguments.permission();
-            CommandFailure.usageIf(
-                    permission.prefix(),
+            CommandFailure.throwUsageErrorIf(
+                    permission.isPrefixMatch(),
                     "specify one topic or consumer group, without *: this command checks a single resource,"
                             + " not a prefix");
             ClusterSettings settings = ClusterSettingsEditor.read(connection);
@@ -249,22 +249,22 @@ public final class AclCommand extends ParentCommand {
                 names = "--clear",
                 description =
                         "Clear the list after printing it, for example after you have given clients their access keys")
-        private boolean forget;
+        private boolean clearList;
 
         @Override
         public void run() {
             MissingPermissions counted;
             ClusterSettings settings;
             try (AdminClient admin = connection.admin()) {
-                counted = fetchMissing(admin, connection, forget);
+                counted = fetchMissingPermissions(admin, connection, clearList);
                 settings = new ClusterSettingsEditor(admin, connection::printNote).read();
             }
             if (counted.incomplete) {
                 connection.printNote("warning: the list is incomplete, because clients lacked more permissions than the"
                         + " replicas can track. Grant the listed permissions, then "
-                        + (forget ? "run this command again" : "reset the list with 'argosy acl missing --clear'"));
+                        + (clearList ? "run this command again" : "reset the list with 'argosy acl missing --clear'"));
             }
-            if (forget) {
+            if (clearList) {
                 connection.printNote("the list has been reset");
             }
             List<MissingRight> missing = counted.rights;
@@ -275,14 +275,14 @@ public final class AclCommand extends ParentCommand {
             UserNamespaceIndex own = new UserNamespaceIndex(settings);
             Set<String> commands = new LinkedHashSet<>();
             Set<String> crossing = new LinkedHashSet<>();
-            missing.forEach(
-                    right -> command(right).ifPresent((own.isInUserNamespace(right) ? commands : crossing)::add));
+            missing.forEach(right ->
+                    grantCommandFor(right).ifPresent((own.isInUserNamespace(right) ? commands : crossing)::add));
             var items = missing.stream()
                     .map(right -> FIELDS.json(right).put("otherNamespace", !own.isInUserNamespace(right)))
                     .toList();
             Supplier<String> text =
                     () -> TerminalTable.of(FIELDS, missing) + formatBlock(commands) + asShellComments(crossing);
-            connection.output().list("MissingRight", items, text);
+            connection.output().printList("MissingRight", items, text);
         }
 
         private static String formatBlock(Collection<String> lines) {
@@ -318,10 +318,10 @@ public final class AclCommand extends ParentCommand {
                 .columnAndJson("RESOURCE", "resource", MissingRight::getResource)
                 .columnAndJson("TIMES", "times", MissingRight::getTimes, ColumnLayout.PLAIN.dropOrder(3))
                 .json("last", right -> Instant.ofEpochMilli(right.getLastMillis()))
-                .json("command", ListMissing::command);
+                .json("command", ListMissing::grantCommandFor);
 
         /** Returns the command that grants the permission, or empty if the client was not authenticated. */
-        private static Optional<String> command(MissingRight right) {
+        private static Optional<String> grantCommandFor(MissingRight right) {
             return right.getUser().isEmpty()
                     ? Optional.empty()
                     : Optional.of("argosy acl grant " + right.getUser() + " " + action(right.getAction()) + " '"
@@ -339,7 +339,7 @@ public final class AclCommand extends ParentCommand {
     record MissingPermissions(List<MissingRight> rights, boolean allResponded, long sinceMillis, boolean incomplete) {}
 
     /** Returns whether the client used an access key that belongs to no user. */
-    static boolean isOfUnknownKey(MissingRight right) {
+    static boolean hasUnknownAccessKey(MissingRight right) {
         return new AuthenticationResult(right.getUser(), right.getProblem()).isUnknownKey();
     }
 
@@ -348,11 +348,12 @@ public final class AclCommand extends ParentCommand {
      *
      * @param forget whether the replicas clear their lists of such permissions afterwards
      */
-    static MissingPermissions fetchMissing(AdminClient admin, ClusterConnectionOptions connection, boolean forget) {
+    static MissingPermissions fetchMissingPermissions(
+            AdminClient admin, ClusterConnectionOptions connection, boolean forget) {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
         List<ReplicaResult<ListMissingRightsResponse>> results = new ClusterSettingsEditor(admin, connection::printNote)
-                .queryAll(group -> admin.requestEach(group.replicas(), stub -> stub.listMissingRights(request)));
+                .queryAll(group -> admin.requestEachReplica(group.replicas(), stub -> stub.listMissingRights(request)));
         List<ListMissingRightsResponse> responses =
                 results.stream().flatMap(result -> result.response().stream()).toList();
         if (responses.isEmpty()) {

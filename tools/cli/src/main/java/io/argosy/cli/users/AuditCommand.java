@@ -85,7 +85,7 @@ public final class AuditCommand extends ParentCommand {
             LOGINS,
             ALL;
 
-            private List<NoteKind> wireKinds() {
+            private List<NoteKind> protocolEventKinds() {
                 return switch (this) {
                     case CHANGES -> List.of(NoteKind.NOTE_KIND_CHANGE, NoteKind.NOTE_KIND_RIGHTS);
                     case PERMISSIONS -> List.of(NoteKind.NOTE_KIND_RIGHTS);
@@ -176,7 +176,7 @@ public final class AuditCommand extends ParentCommand {
 
         @Override
         protected void validateArgs() {
-            CommandFailure.usageIf(count < 1, "invalid -n " + count + ": the count must be at least 1");
+            CommandFailure.throwUsageErrorIf(count < 1, "invalid -n " + count + ": the count must be at least 1");
             sinceMillis = since.isEmpty()
                     ? 0
                     : TimeArgumentParser.of(since)
@@ -187,14 +187,15 @@ public final class AuditCommand extends ParentCommand {
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-            List<EventRow> rows = fanOut.list(admin, brokerGroup -> changes(admin, brokerGroup), EventRow::new);
+            List<EventRow> rows =
+                    fanOut.queryRows(admin, brokerGroup -> fetchAuditEvents(admin, brokerGroup), EventRow::new);
             rows.sort(Comparator.comparingLong((EventRow row) -> row.change.getAtMillis())
                     .thenComparingLong(row -> row.change.getNumber())
                     .reversed());
-            connection.output().list("Change", rows.subList(0, Math.min(count, rows.size())), FIELDS);
+            connection.output().printList("Change", rows.subList(0, Math.min(count, rows.size())), FIELDS);
         }
 
-        private List<NotedChange> changes(AdminClient admin, Group brokerGroup) {
+        private List<NotedChange> fetchAuditEvents(AdminClient admin, Group brokerGroup) {
             List<NotedChange> changes = new ArrayList<>();
             boolean more = true;
             while (more && changes.size() < count) {
@@ -203,7 +204,7 @@ public final class AuditCommand extends ParentCommand {
                 ListChangesRequest request = ListChangesRequest.newBuilder()
                         .setSinceMillis(sinceMillis)
                         .setLimit(Math.min(PAGE_SIZE, count - changes.size()))
-                        .addAllKinds(kind.wireKinds())
+                        .addAllKinds(kind.protocolEventKinds())
                         .setBefore(before)
                         .build();
                 ListChangesResponse page = admin.request(brokerGroup, stub -> stub.listChanges(request));

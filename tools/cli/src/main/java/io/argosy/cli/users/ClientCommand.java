@@ -21,7 +21,7 @@ public final class ClientCommand extends ParentCommand {
     /** Returns the clients that are connected to any of the selected broker groups. */
     static List<ClientInfo> connectedClients(AdminClient admin, BrokerGroupFanOut fanOut) {
         return fanOut
-                .request(
+                .queryWithLeaderCheck(
                         admin,
                         fanOut.groups(admin),
                         group -> admin.forGroup(group).connectedClients(""))
@@ -47,7 +47,7 @@ public final class ClientCommand extends ParentCommand {
 
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
-            connection.output().list(new ListClients(group).run(admin, fanOut));
+            connection.output().printList(new ListClients(group).run(admin, fanOut));
         }
     }
 }

@@ -174,18 +174,18 @@ public final class ClusterSettingsEditor {
 
     /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
     public ClusterSettings read() {
-        return content(newestSettings(readCopies()));
+        return parseSettings(newestSettings(readSettingsOfAllGroups()));
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
     public void requireAllGroups() {
-        readCopies();
+        readSettingsOfAllGroups();
         if (!groupFailures.isEmpty()) {
             throw groupFailures.get(0);
         }
     }
 
-    private List<BrokerGroupCopy> readCopies() {
+    private List<BrokerGroupCopy> readSettingsOfAllGroups() {
         groupFailures.clear();
         List<BrokerGroupCopy> copies = new ArrayList<>();
         List<Supplier<DescribeSettingsResponse>> responses = admin.inParallel(groups, this::describe);
@@ -237,7 +237,7 @@ public final class ClusterSettingsEditor {
                 .max(Comparator.comparing(SettingsTable::getStamp, VERSION_ORDER));
     }
 
-    private static ClusterSettings content(Optional<SettingsTable> table) {
+    private static ClusterSettings parseSettings(Optional<SettingsTable> table) {
         try {
             return table.isEmpty()
                     ? ClusterSettings.getDefaultInstance()
@@ -256,12 +256,12 @@ public final class ClusterSettingsEditor {
         Set<ByteString> sealed = new HashSet<>();
         Optional<CommandFailure> failure = Optional.empty();
         while (true) {
-            List<BrokerGroupCopy> copies = readCopies();
+            List<BrokerGroupCopy> copies = readSettingsOfAllGroups();
             Optional<SettingsTable> table = newestSettings(copies);
             if (table.isEmpty() && !groupFailures.isEmpty()) {
                 throw groupFailures.get(0); // No settings were found, but an unreachable broker group may have them.
             }
-            ClusterSettings before = content(table);
+            ClusterSettings before = parseSettings(table);
             boolean again = !sent.isEmpty();
             ClusterSettings next = sent.containsValue(before)
                     ? before
@@ -272,11 +272,12 @@ public final class ClusterSettingsEditor {
                 }
                 return before;
             }
-            CommandFailure.rejectIf(ClusterSettingsValidator.problem(next));
+            CommandFailure.rejectIfPresent(ClusterSettingsValidator.validationError(next));
             requireLimitsEnforced(before, next, copies);
-            SettingsStamp stamp = nextStamp(table.map(SettingsTable::getStamp));
+            SettingsStamp stamp = nextVersionStamp(table.map(SettingsTable::getStamp));
             try {
-                if (compareAndSet(homeGroup(stamp.getHome()), stamp, next.toByteString(), expectedVersion(table))) {
+                if (compareAndSet(
+                        owningBrokerGroup(stamp.getHome()), stamp, next.toByteString(), expectedVersion(table))) {
                     awaitPropagation(stamp);
                     return next;
                 }
@@ -353,8 +354,8 @@ public final class ClusterSettingsEditor {
      *
      * @param replace whether the users and permissions of {@code next} overwrite those of all other broker groups
      */
-    void moveHomeTo(Group next, boolean replace) {
-        List<BrokerGroupCopy> copies = readCopies();
+    void moveOwnershipTo(Group next, boolean replace) {
+        List<BrokerGroupCopy> copies = readSettingsOfAllGroups();
         Optional<SettingsTable> own = copies.stream()
                 .filter(part -> part.group.name().equals(next.name()))
                 .flatMap(part -> part.table().stream())
@@ -381,7 +382,7 @@ public final class ClusterSettingsEditor {
                 .findFirst();
         SettingsTable moved = table.toBuilder().setStamp(stamp).build();
         boolean done = before.isPresent()
-                ? handOver(before.get(), next, moved, expectedVersion(Optional.of(table)))
+                ? writeNewOwner(before.get(), next, moved, expectedVersion(Optional.of(table)))
                 : write(next, moved, OptionalLong.empty());
         if (!done) {
             throw CommandFailure.failed(
@@ -393,7 +394,7 @@ public final class ClusterSettingsEditor {
                     .filter(group -> !group.name().equals(next.name()))
                     .toList();
             // Write in parallel, so that the timeouts of broker groups without a leader do not add up.
-            admin.inParallel(others, group -> problem(group, moved))
+            admin.inParallel(others, group -> writeAndReturnError(group, moved))
                     .forEach(response -> response.get().ifPresent(notePrinter));
         }
         awaitPropagation(stamp);
@@ -403,7 +404,7 @@ public final class ClusterSettingsEditor {
      * Writes settings that name {@code next} as the home: to the current home if it has a leader, or else to the new
      * home. Their version has a higher epoch, so they replace the copies in all other broker groups.
      */
-    private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
+    private boolean writeNewOwner(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {
             return write(home, moved, changed);
         } catch (CommandFailure e) {
@@ -414,7 +415,7 @@ public final class ClusterSettingsEditor {
         }
     }
 
-    private Optional<String> problem(Group group, SettingsTable moved) {
+    private Optional<String> writeAndReturnError(Group group, SettingsTable moved) {
         try {
             // A conflict is harmless: the broker group may have copied the settings already.
             var unused = write(group, moved, OptionalLong.empty());
@@ -438,7 +439,7 @@ public final class ClusterSettingsEditor {
                 || describe(brokerGroup).getTable().getStamp().equals(table.getStamp());
     }
 
-    private SettingsStamp nextStamp(Optional<SettingsStamp> before) {
+    private SettingsStamp nextVersionStamp(Optional<SettingsStamp> before) {
         if (before.isPresent()) {
             return before.get().toBuilder()
                     .setVersion(before.get().getVersion() + 1)
@@ -454,7 +455,7 @@ public final class ClusterSettingsEditor {
                 .build();
     }
 
-    private Group homeGroup(String name) {
+    private Group owningBrokerGroup(String name) {
         return groups.stream()
                 .filter(group -> group.name().equals(name))
                 .findFirst()
@@ -481,7 +482,7 @@ public final class ClusterSettingsEditor {
         long endNanos = System.nanoTime() + SYNC_TIMEOUT_NANOS;
         List<ReplicaResult<DescribeSettingsResponse>> lagging;
         do {
-            lagging = this.<DescribeSettingsResponse>queryAll(group -> admin.requestEach(
+            lagging = this.<DescribeSettingsResponse>queryAll(group -> admin.requestEachReplica(
                             group.replicas(),
                             stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance())))
                     .stream()

@@ -61,7 +61,7 @@ public final class NamespaceCommand extends ParentCommand {
         @Option(
                 names = "--yes",
                 description = "Proceed even if clients of the namespace are connected or a broker group is unreachable")
-        private boolean yes;
+        private boolean confirmed;
 
         /**
          * Fails if clients of the namespace are connected, unless {@code --yes} was given. Changing the namespace's
@@ -75,7 +75,7 @@ public final class NamespaceCommand extends ParentCommand {
                 ClusterConnectionOptions connection,
                 ClusterSettingsEditor editor,
                 Predicate<ClientInfo> renamed) {
-            if (yes) {
+            if (confirmed) {
                 return;
             }
             editor.requireAllGroups();
@@ -85,7 +85,7 @@ public final class NamespaceCommand extends ParentCommand {
                             .map(NamespaceArguments::describe)
                             .sorted()
                             .toList();
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     !connected.isEmpty(),
                     "clients of namespace '" + name + "' are connected: "
                             + connected.stream().limit(LISTED_CLIENTS_MAX).collect(Collectors.joining(", "))
@@ -95,7 +95,7 @@ public final class NamespaceCommand extends ParentCommand {
                             + ". These clients would switch to different topics, and their unread messages would stay in"
                             + " the old topics. Let the consumers finish and stop these clients, or add --yes to confirm"
                             + " this for "
-                            + connection.cluster());
+                            + connection.clusterLabel());
         }
 
         private static String describe(ClientInfo client) {
@@ -122,19 +122,19 @@ public final class NamespaceCommand extends ParentCommand {
                 paramLabel = "SIZE",
                 converter = ReserveConverter.class,
                 description = RESERVE_HELP)
-        private @Nullable Long reserve;
+        private @Nullable Long reserveBytes;
 
         @Override
         public void run() {
-            CommandFailure.usageIf(Namespaces.nameProblem(arguments.name));
+            CommandFailure.throwUsageErrorIf(Namespaces.nameProblem(arguments.name));
             try (AdminClient admin = connection.admin()) {
                 ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (!editor.read().getNamespacesList().contains(arguments.name)) {
                     arguments.requireNoClients(admin, connection, editor, client -> !usesQualifiedNames(client));
                 }
-                Long bytes = reserve;
+                Long bytes = reserveBytes;
                 if (bytes != null) {
-                    requireReservesFit(admin, connection, arguments.name, bytes);
+                    requireReservedSpaceFits(admin, connection, arguments.name, bytes);
                 }
                 editor.change(draft -> {
                     if (!draft.settings.getNamespacesList().contains(arguments.name)) {
@@ -142,7 +142,7 @@ public final class NamespaceCommand extends ParentCommand {
                         draft.settings.addNamespaces(arguments.name).removeNamespaceReserves(arguments.name);
                     }
                     if (bytes != null) {
-                        setReserve(draft.settings, arguments.name, bytes);
+                        setReservedSpace(draft.settings, arguments.name, bytes);
                     }
                 });
             }
@@ -169,32 +169,32 @@ public final class NamespaceCommand extends ParentCommand {
                 paramLabel = "SIZE",
                 converter = ReserveConverter.class,
                 description = RESERVE_HELP)
-        private long reserve;
+        private long reserveBytes;
 
         @Override
         public void run() {
             try (AdminClient admin = connection.admin()) {
-                requireReservesFit(admin, connection, name, reserve);
+                requireReservedSpaceFits(admin, connection, name, reserveBytes);
                 new ClusterSettingsEditor(admin, connection::printNote).change(draft -> {
-                    CommandFailure.rejectIf(
+                    CommandFailure.rejectIfPresent(
                             !draft.settings.getNamespacesList().contains(name),
                             "there is no isolated namespace named '" + name
                                     + "'. Run 'argosy namespace list' to see the isolated namespaces");
-                    setReserve(draft.settings, name, reserve);
+                    setReservedSpace(draft.settings, name, reserveBytes);
                 });
             }
             connection.showText(
                     "Namespace",
-                    json(name, true).put("reserveBytes", reserve),
-                    reserve == 0
+                    json(name, true).put("reserveBytes", reserveBytes),
+                    reserveBytes == 0
                             ? "namespace " + name + " has no limit for the reserves of its topics"
-                            : "the topics of namespace " + name + " can reserve " + ReserveConverter.format(reserve)
-                                    + " in each broker group");
+                            : "the topics of namespace " + name + " can reserve "
+                                    + ReserveConverter.format(reserveBytes) + " in each broker group");
         }
     }
 
     /** Sets the limit for the sum of the reserves of a namespace's topics. The size 0 removes the limit. */
-    public static void setReserve(ClusterSettings.Builder settings, String namespace, long bytes) {
+    public static void setReservedSpace(ClusterSettings.Builder settings, String namespace, long bytes) {
         if (bytes == 0) {
             settings.removeNamespaceReserves(namespace);
         } else {
@@ -203,13 +203,13 @@ public final class NamespaceCommand extends ParentCommand {
     }
 
     /** Fails if the namespace's topics have already reserved more than the limit in some broker group. */
-    private static void requireReservesFit(
+    private static void requireReservedSpaceFits(
             AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
         if (limitBytes == 0) {
             return;
         }
         var topics = new BrokerGroupFanOut(connection::printNote)
-                .request(
+                .queryWithLeaderCheck(
                         admin,
                         admin.groups(),
                         brokerGroup -> admin.forGroup(brokerGroup).topics());
@@ -218,7 +218,7 @@ public final class NamespaceCommand extends ParentCommand {
                     .filter(topic -> Namespaces.prefixOf(topic.getName()).equals(namespace))
                     .mapToLong(TopicInfo::getReserveBytes)
                     .sum();
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     reserved > limitBytes,
                     "nothing was changed: the topics of namespace " + namespace + " have reserved "
                             + ReserveConverter.format(reserved)
@@ -244,18 +244,18 @@ public final class NamespaceCommand extends ParentCommand {
                                 Namespaces.join(client.getNamespace(), name).equals(name));
     }
 
-    private record Row(String name, boolean isolated, long clients, long reserveBytes) {}
+    private record Row(String name, boolean isolated, long clientCount, long reserveBytes) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson("NAMESPACE", "name", Row::name)
             .json("separate", Row::isolated)
             .column("NAMES", row -> row.isolated ? row.name + "%NAME" : "shared")
-            .columnAndJson("CLIENTS", "clients", Row::clients)
+            .columnAndJson("CLIENTS", "clients", Row::clientCount)
             .json("reserveBytes", Row::reserveBytes)
             .column("RESERVE", row -> row.reserveBytes == 0 ? "-" : ReserveConverter.format(row.reserveBytes));
 
     private static ObjectNode json(String name, boolean isolated) {
-        return JsonDocuments.object().put("name", name).put("separate", isolated);
+        return JsonDocuments.newObject().put("name", name).put("separate", isolated);
     }
 
     @Command(
@@ -284,7 +284,7 @@ public final class NamespaceCommand extends ParentCommand {
                             clients.getOrDefault(name, 0L),
                             settings.getNamespaceReservesOrDefault(name, 0)))
                     .toList();
-            connection.output().list("Namespace", rows, FIELDS);
+            connection.output().printList("Namespace", rows, FIELDS);
         }
     }
 

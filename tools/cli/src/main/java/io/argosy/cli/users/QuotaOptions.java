@@ -45,7 +45,7 @@ final class QuotaOptions {
             paramLabel = "N|none",
             converter = QuotaConverter.class,
             description = "Maximum bytes per second that the user's clients may send to each broker group")
-    void bytesIn(long limit) {
+    void setBytesInLimit(long limit) {
         limits.put(Quota.BYTES_IN, limit);
     }
 
@@ -54,7 +54,7 @@ final class QuotaOptions {
             paramLabel = "N|none",
             converter = QuotaConverter.class,
             description = "Maximum messages per second that the user's clients may send to each broker group")
-    void messagesIn(long limit) {
+    void setMessagesInLimit(long limit) {
         limits.put(Quota.MESSAGES_IN, limit);
     }
 
@@ -63,7 +63,7 @@ final class QuotaOptions {
             paramLabel = "N|none",
             converter = QuotaConverter.class,
             description = "Maximum bytes per second that the user's clients may receive from each broker group")
-    void bytesOut(long limit) {
+    void setBytesOutLimit(long limit) {
         limits.put(Quota.BYTES_OUT, limit);
     }
 
@@ -72,7 +72,7 @@ final class QuotaOptions {
             paramLabel = "N|none",
             converter = QuotaConverter.class,
             description = "Maximum messages per second that the user's clients may receive from each broker group")
-    void messagesOut(long limit) {
+    void setMessagesOutLimit(long limit) {
         limits.put(Quota.MESSAGES_OUT, limit);
     }
 
@@ -81,7 +81,7 @@ final class QuotaOptions {
             paramLabel = "N|none",
             converter = QuotaConverter.class,
             description = "Maximum connections from the user's clients to each broker")
-    void connections(long limit) {
+    void setConnectionLimit(long limit) {
         limits.put(Quota.CONNECTIONS, limit);
     }
 
@@ -91,7 +91,7 @@ final class QuotaOptions {
             converter = QuotaConverter.class,
             description = "Maximum number of topics for the user in each broker group. Every topic that the user may"
                     + " publish to or manage counts")
-    void topics(long limit) {
+    void setTopicLimit(long limit) {
         limits.put(Quota.TOPICS, limit);
     }
 
@@ -101,7 +101,7 @@ final class QuotaOptions {
             converter = QuotaConverter.class,
             description = "Maximum number of consumer groups for the user in each broker group. Every consumer group"
                     + " that the user may subscribe to or manage counts")
-    void groups(long limit) {
+    void setGroupLimit(long limit) {
         limits.put(Quota.GROUPS, limit);
     }
 
@@ -111,7 +111,7 @@ final class QuotaOptions {
             converter = QuotaConverter.class,
             description = "Maximum number of queues in the user's topics in each broker group, including deleted topics"
                     + " that can be restored. With 'none', a user that may not manage the cluster can have 1,000,000")
-    void queues(long limit) {
+    void setQueueLimit(long limit) {
         limits.put(Quota.QUEUES, limit);
     }
 
@@ -124,7 +124,7 @@ final class QuotaOptions {
     }
 
     /** Returns the quotas that are set for the user, by JSON field name. */
-    static Map<String, Long> json(User user) {
+    static Map<String, Long> quotasAsJson(User user) {
         Map<String, Long> quotas = new LinkedHashMap<>();
         for (Quota quota : Quota.values()) {
             if (quota.limitOf(user) != 0) {
@@ -142,7 +142,7 @@ final class QuotaOptions {
                 : words[0] + words[1].substring(0, 1).toUpperCase(Locale.ROOT) + words[1].substring(1);
     }
 
-    static String text(User user) {
+    static String formatQuotas(User user) {
         return Arrays.stream(Quota.values())
                 .filter(quota -> quota.limitOf(user) != 0)
                 .map(quota -> quota.label() + " " + quota.limitOf(user))

@@ -92,7 +92,7 @@ public final class UserCommand extends ParentCommand {
             }
             try {
                 String secret = UserSecretFile.read(file);
-                CommandFailure.usageIf(secret.isEmpty(), "--secret-from: " + file + " is empty");
+                CommandFailure.throwUsageErrorIf(secret.isEmpty(), "--secret-from: " + file + " is empty");
                 weakSecretWarning(secret).ifPresent(connection::printNote);
                 return secret;
             } catch (IOException e) {
@@ -138,7 +138,7 @@ public final class UserCommand extends ParentCommand {
 
         @Override
         public void run() {
-            CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(name));
+            CommandFailure.throwUsageErrorIf(ClusterSettingsValidator.nameProblem(name));
             storeSecret(connection, name, secretOption, (draft, secret) -> {
                 int at = indexOfUser(draft.settings.build(), name);
                 if (at >= 0 && draft.hasEncryptedSecret(draft.settings.getUsers(at))) {
@@ -180,7 +180,7 @@ public final class UserCommand extends ParentCommand {
                             + secret);
         }
 
-        ObjectNode body = JsonDocuments.object().put("name", name);
+        ObjectNode body = JsonDocuments.newObject().put("name", name);
         if (!secretOption.isGiven()) {
             body.put("secret", secret);
         }
@@ -217,7 +217,7 @@ public final class UserCommand extends ParentCommand {
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
                                 .add(HostPortFormat.host(client.getAddress())));
-                admin.inParallel(admin.groups(), admin::describeAll).stream()
+                admin.inParallel(admin.groups(), admin::describeRespondingReplicas).stream()
                         .flatMap(result -> result.get().stream())
                         .flatMap(status -> status.getOlderSecretsList().stream())
                         .forEach(used -> olderSecrets.merge(used.getUser(), used.getAgeMillis(), Math::min));
@@ -232,11 +232,12 @@ public final class UserCommand extends ParentCommand {
                             Optional.ofNullable(olderSecrets.get(user.getName()))
                                     .filter(used -> user.getSecretsCount() > 1)))
                     .toList();
-            connection.output().list("User", rows, FIELDS);
+            connection.output().printList("User", rows, FIELDS);
         }
 
         /** @param oldSecretUsedMillis during a rotation, the time since a client last used the older secret */
-        private record Row(User user, long permissionCount, int addresses, Optional<Long> oldSecretUsedMillis) {
+        private record Row(
+                User user, long permissionCount, int clientAddressCount, Optional<Long> oldSecretUsedMillis) {
 
             String secretsText() {
                 return user.getSecretsCount()
@@ -249,29 +250,29 @@ public final class UserCommand extends ParentCommand {
 
         private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
                 .columnAndJson("USER", "name", row -> row.user.getName())
-                .json(Row::user, STATE)
+                .json(Row::user, STATE_FIELDS)
                 .json("rights", Row::permissionCount)
                 .column("PERMISSIONS", row -> row.user.getSuperuser() ? "all" : row.permissionCount)
                 .json("oldSecretUsedMillisAgo", Row::oldSecretUsedMillis)
                 .column("SECRETS", Row::secretsText, ColumnLayout.PLAIN.dropOrder(1))
-                .column("QUOTAS", row -> QuotaOptions.text(row.user), ColumnLayout.SPARSE.dropOrder(2))
-                .columnAndJson("ADDRESSES", "addresses", Row::addresses)
-                .json(Row::user, LIMITS)
+                .column("QUOTAS", row -> QuotaOptions.formatQuotas(row.user), ColumnLayout.SPARSE.dropOrder(2))
+                .columnAndJson("ADDRESSES", "addresses", Row::clientAddressCount)
+                .json(Row::user, LIMIT_FIELDS)
                 .column("STATE", row -> row.user.getDisabled() ? "disabled" : "", ColumnLayout.SPARSE);
     }
 
-    private static final OutputFields<User> STATE = new OutputFields<User>()
+    private static final OutputFields<User> STATE_FIELDS = new OutputFields<User>()
             .json("superuser", User::getSuperuser)
             .json("disabled", User::getDisabled)
             .json("secrets", User::getSecretsCount);
 
-    private static final OutputFields<User> LIMITS = new OutputFields<User>()
+    private static final OutputFields<User> LIMIT_FIELDS = new OutputFields<User>()
             .json(
                     "certificatesSince",
                     user -> Optional.of(user.getCertificatesSinceMillis())
                             .filter(millis -> millis > 0)
                             .map(Instant::ofEpochMilli))
-            .json("quotas", QuotaOptions::json)
+            .json("quotas", QuotaOptions::quotasAsJson)
             .json("remotingAdmin", user -> !user.getRemotingAdminDisabled());
 
     @Command(
@@ -312,7 +313,7 @@ public final class UserCommand extends ParentCommand {
                             + " remain valid.",
                     "Use 'now', or a time such as 2026-01-31T12:00:00Z"
                 })
-        private @Nullable String certificatesSince;
+        private @Nullable String certificatesValidSince;
 
         @Mixin
         private final QuotaOptions quotas = new QuotaOptions();
@@ -320,10 +321,11 @@ public final class UserCommand extends ParentCommand {
         @Override
         public void run() {
 
-            OptionalLong since = certificatesSince == null
+            OptionalLong since = certificatesValidSince == null
                     ? OptionalLong.empty()
-                    : OptionalLong.of(seconds(certificatesSince).toEpochMilli());
-            CommandFailure.usageIf(
+                    : OptionalLong.of(
+                            parseTimeTruncatedToSeconds(certificatesValidSince).toEpochMilli());
+            CommandFailure.throwUsageErrorIf(
                     disabled == null
                             && superuser == null
                             && remotingAdmin == null
@@ -346,7 +348,7 @@ public final class UserCommand extends ParentCommand {
         }
 
         /** Parses a time and truncates it to seconds, the precision of certificate validity. */
-        private static Instant seconds(String text) {
+        private static Instant parseTimeTruncatedToSeconds(String text) {
             return (text.equals("now") ? Optional.of(Instant.now()) : TimeArgumentParser.of(text))
                     .orElseThrow(() -> CommandFailure.usage("--certificates-since '" + text
                             + "' is not a valid time; use now, " + TimeArgumentParser.EXAMPLES))
@@ -367,17 +369,17 @@ public final class UserCommand extends ParentCommand {
         private String name = "";
 
         @Option(names = "--end", description = "Revoke the older secret, so that only the newest is valid")
-        private boolean end;
+        private boolean endRotation;
 
         @Mixin
         private final SecretOption secretOption = new SecretOption();
 
         @Override
         public void run() {
-            if (end) {
-                CommandFailure.usageIf(secretOption.isGiven(), "--end cannot be combined with --secret-from");
+            if (endRotation) {
+                CommandFailure.throwUsageErrorIf(secretOption.isGiven(), "--end cannot be combined with --secret-from");
                 alter(connection, name, user -> {
-                    CommandFailure.rejectIf(
+                    CommandFailure.rejectIfPresent(
                             user.getSecretsCount() == 0,
                             "user '" + name + "' has no secret; generate one with 'argosy user secret " + name + "'");
                     var newest = user.getSecrets(user.getSecretsCount() - 1);
@@ -416,7 +418,7 @@ public final class UserCommand extends ParentCommand {
         @Override
         public void run() {
             confirmation.requireConfirmed(
-                    connection.cluster(), () -> "this deletes user '" + name + "' and its permissions");
+                    connection.clusterLabel(), () -> "this deletes user '" + name + "' and its permissions");
             ClusterSettingsEditor.change(connection, draft -> {
                 ClusterSettings before = draft.settings.build();
                 draft.settings.removeUsers(requireUserIndex(before, name)).clearGrants();
@@ -426,7 +428,7 @@ public final class UserCommand extends ParentCommand {
             });
             connection.showText(
                     "User",
-                    JsonDocuments.object().put("name", name).put("deleted", true),
+                    JsonDocuments.newObject().put("name", name).put("deleted", true),
                     "user " + name + " is deleted");
         }
     }
@@ -438,12 +440,12 @@ public final class UserCommand extends ParentCommand {
         User user = after.getUsers(requireUserIndex(after, name));
         connection.show(
                 "User",
-                LIMITS.addTo(STATE.addTo(JsonDocuments.object().put("name", name), user), user),
+                LIMIT_FIELDS.addTo(STATE_FIELDS.addTo(JsonDocuments.newObject().put("name", name), user), user),
                 () -> "user " + name + " is changed" + System.lineSeparator() + quotaHint(user, after.getAccess()));
     }
 
     private static String quotaHint(User user, AccessMode access) {
-        return QuotaOptions.text(user).isEmpty() || access == AccessMode.ACCESS_MODE_ON
+        return QuotaOptions.formatQuotas(user).isEmpty() || access == AccessMode.ACCESS_MODE_ON
                 ? ""
                 : "its quotas apply once access control is on: 'argosy cluster access on'" + System.lineSeparator();
     }

@@ -19,11 +19,11 @@ final class WhoAmICommand extends ClusterClientCommand implements Runnable {
         DescribeCurrentUser.Result found =
                 connection.run(new DescribeCurrentUser(), new BrokerGroupFanOut(connection::printNote));
         ObjectNode body = found.json()
-                .set("rights", AclCommand.FIELDS.array(found.caller().getGrantsList()));
-        connection.show(found.kind(), body, () -> text(found.caller()));
+                .set("rights", AclCommand.FIELDS.toJsonArray(found.caller().getGrantsList()));
+        connection.show(found.kind(), body, () -> formatCaller(found.caller()));
     }
 
-    private static String text(DescribeCallerResponse caller) {
+    private static String formatCaller(DescribeCallerResponse caller) {
         String newline = System.lineSeparator();
         if (caller.getSuperuser()) {
             return (caller.getUser().isEmpty()

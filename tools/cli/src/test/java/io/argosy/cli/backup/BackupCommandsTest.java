@@ -81,7 +81,7 @@ final class BackupCommandsTest extends ClusterPerClass {
                 run("produce orders -m late"),
                 run("consume orders --group billing --count 1"),
                 run("consume orders --from beginning --count 1"))) {
-            assertThat(rejected.code()).as(rejected.out()).isNotZero();
+            assertThat(rejected.exitCode()).as(rejected.out()).isNotZero();
             assertThat(rejected.err()).contains(reason).doesNotContain("permission");
         }
     }
@@ -129,7 +129,8 @@ final class BackupCommandsTest extends ClusterPerClass {
         expectResetRejected("has taken over this broker group's timeline");
 
         UUID successor = new UUID(8, 8);
-        archive().openWriter(successor, new TimelineOwner(new UUID(7, 7), 0), head.last(), head.writtenMillis());
+        archive()
+                .openWriter(successor, new TimelineOwner(new UUID(7, 7), 0), head.lastPosition(), head.writtenMillis());
         expectResetRejected("holds the backup of another cluster");
         Path successorDirectory = directory.resolve("backup/g1/" + successor);
         Files.writeString(successorDirectory.resolve("journal/0000000000000000001"), "damaged");

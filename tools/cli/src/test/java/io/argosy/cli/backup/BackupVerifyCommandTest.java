@@ -26,7 +26,7 @@ class BackupVerifyCommandTest {
     Path directory;
 
     @Test
-    void intactBackupListsItsPeriodsAndGaps() throws IOException {
+    void intactBackupListsItsRestorableTimeRangesAndGaps() throws IOException {
         sampleArchive("g1", ArchiveKeys.NONE).populate();
         sampleArchive("g2", ArchiveKeys.NONE).append(3);
 
@@ -52,7 +52,7 @@ class BackupVerifyCommandTest {
         List<String> notes = new ArrayList<>();
 
         // Each of the 20 journal records takes a second.
-        new Archive(new DirectoryStore(store()), ArchiveKeys.NONE, "g1")
+        new Archive(new DirectoryStore(storeDirectory()), ArchiveKeys.NONE, "g1")
                 .verify(
                         false,
                         BackupVerifyCommand.progressReporter(
@@ -67,13 +67,13 @@ class BackupVerifyCommandTest {
     @Test
     void corruptChunkIsReportedWithItsTimeRangeAndExitCodeFive() throws IOException {
         sampleArchive("g1", ArchiveKeys.NONE).append(10).commitCheckpoint(5, 1).append(20);
-        String key = new DirectoryStore(store())
+        String key = new DirectoryStore(storeDirectory())
                 .list("g1/" + SampleArchive.TIMELINE + "/log/", "", 2)
                 .get(1)
                 .key();
-        byte[] bytes = Files.readAllBytes(store().resolve(key));
+        byte[] bytes = Files.readAllBytes(storeDirectory().resolve(key));
         bytes[100] ^= 1;
-        Files.write(store().resolve(key), bytes);
+        Files.write(storeDirectory().resolve(key), bytes);
 
         Run text = verify("--read");
         Run json = verify("--read", "-o", "json");
@@ -94,10 +94,11 @@ class BackupVerifyCommandTest {
                 .append(20)
                 .commitCheckpoint(15, 1);
         // The sizes stay the same, so only the replay reads the damage.
-        for (var piece : new DirectoryStore(store()).list("g1/" + SampleArchive.TIMELINE + "/state/", "", 100)) {
-            byte[] bytes = Files.readAllBytes(store().resolve(piece.key()));
+        for (var piece :
+                new DirectoryStore(storeDirectory()).list("g1/" + SampleArchive.TIMELINE + "/state/", "", 100)) {
+            byte[] bytes = Files.readAllBytes(storeDirectory().resolve(piece.key()));
             bytes[bytes.length - 1] ^= 1;
-            Files.write(store().resolve(piece.key()), bytes);
+            Files.write(storeDirectory().resolve(piece.key()), bytes);
         }
 
         Run replayed = verify("--replay");
@@ -129,15 +130,16 @@ class BackupVerifyCommandTest {
         Run.of("backup verify --from ftp://localhost/backup").assertFailed(2, "supports: file, s3");
     }
 
-    private Path store() {
+    private Path storeDirectory() {
         return directory.resolve("store");
     }
 
     private SampleArchive sampleArchive(String group, ArchiveKeys keys) throws IOException {
-        return new SampleArchive(new DirectoryStore(store()), keys, group, directory);
+        return new SampleArchive(new DirectoryStore(storeDirectory()), keys, group, directory);
     }
 
     private Run verify(String... options) {
-        return Run.withOptions(Run.words("backup verify --from", store().toString()), options);
+        return Run.withOptions(
+                Run.splitArgs("backup verify --from", storeDirectory().toString()), options);
     }
 }

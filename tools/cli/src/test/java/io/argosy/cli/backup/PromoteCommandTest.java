@@ -44,7 +44,7 @@ final class PromoteCommandTest {
 
     private static final AdminStatus OK =
             AdminStatus.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
-    private static final Promotion PROPOSED =
+    private static final Promotion PROPOSED_PROMOTION =
             Promotion.newBuilder().setId(1).setTakeOver(true).setEndIndex(10).build();
 
     @TempDir
@@ -61,7 +61,7 @@ final class PromoteCommandTest {
     @Test
     void olderBrokerVersionIsNotPromotedByADryRunOrWithAHandOverMark() throws IOException {
         for (String option : List.of("--dry-run", "--expect-mark=" + handOverMark("g1"))) {
-            takeOver(PROPOSED, option).assertFailed(CliExitCodes.REJECTED, "too old");
+            takeOver(PROPOSED_PROMOTION, option).assertFailed(CliExitCodes.REJECTED, "too old");
         }
         assertThat(promoted).isFalse();
     }
@@ -70,7 +70,7 @@ final class PromoteCommandTest {
     void failedCheckInOneBrokerGroupPreventsAllPromotions() throws IOException {
         results.addAll(List.of(CheckResult.CHECK_RESULT_PASSED, CheckResult.CHECK_RESULT_FAILED));
 
-        takeOver(PROPOSED)
+        takeOver(PROPOSED_PROMOTION)
                 .assertFailed(
                         CliExitCodes.REJECTED, "broker group g2", "--accept-loss newer-users", "nothing was changed");
         assertThat(promoted).isFalse();
@@ -80,7 +80,7 @@ final class PromoteCommandTest {
     void dryRunListsTheChecksAndPromotesNothing() throws IOException {
         results.add(CheckResult.CHECK_RESULT_ACCEPTED);
 
-        Run run = takeOver(PROPOSED, "--dry-run");
+        Run run = takeOver(PROPOSED_PROMOTION, "--dry-run");
 
         run.assertSucceeded();
         assertThat(run.json().at("/items/0/result").asText()).isEqualTo("accepted");
@@ -91,7 +91,9 @@ final class PromoteCommandTest {
     @Test
     void unknownAcceptLossValueAndForeignHandOverMarkAreUsageErrors() throws IOException {
         for (String option : List.of("--accept-loss=all", "--expect-mark=", "--expect-mark=" + handOverMark("g2"))) {
-            assertThat(takeOver(PROPOSED, option).code()).as(option).isEqualTo(CliExitCodes.USAGE);
+            assertThat(takeOver(PROPOSED_PROMOTION, option).exitCode())
+                    .as(option)
+                    .isEqualTo(CliExitCodes.USAGE);
         }
     }
 
@@ -101,10 +103,11 @@ final class PromoteCommandTest {
 
     @Test
     void onlyTakeOverWithoutAHandOverMarkWarnsThatThePrimaryMayStillServeClients() throws IOException {
-        Promotion planned = PROPOSED.toBuilder().setMark(handOverMark("g1")).build();
+        Promotion planned =
+                PROPOSED_PROMOTION.toBuilder().setMark(handOverMark("g1")).build();
         promoted.set(true);
 
-        takeOver(PROPOSED).assertErrContains("they serve clients");
+        takeOver(PROPOSED_PROMOTION).assertErrContains("they serve clients");
         assertThat(takeOver(planned, "--expect-mark=" + handOverMark("g1")).err())
                 .contains("point the applications")
                 .doesNotContain("they serve clients");
@@ -112,7 +115,8 @@ final class PromoteCommandTest {
 
     @Test
     void printsThePromotionThatTookEffect() throws IOException {
-        Run run = takeOver(PROPOSED.toBuilder().setId(2).setEndIndex(12).build());
+        Run run =
+                takeOver(PROPOSED_PROMOTION.toBuilder().setId(2).setEndIndex(12).build());
 
         run.assertSucceeded();
         assertThat(run.json().at("/items/0/lastIndex").asLong()).isEqualTo(12);
@@ -120,7 +124,7 @@ final class PromoteCommandTest {
 
     @Test
     void takeOverFailsIfAConcurrentCommandPromotedInCopyMode() throws IOException {
-        takeOver(PROPOSED.toBuilder().setId(2).setTakeOver(false).build())
+        takeOver(PROPOSED_PROMOTION.toBuilder().setId(2).setTakeOver(false).build())
                 .assertFailed(CliExitCodes.REJECTED, "promoted with --copy", "argosy backup enable");
     }
 
@@ -128,21 +132,21 @@ final class PromoteCommandTest {
     void printsReplayProgressWhileWaiting() throws IOException {
         replayPercents.addAll(List.of(10, 10, 70));
 
-        Run run = takeOver(PROPOSED);
+        Run run = takeOver(PROPOSED_PROMOTION);
 
         run.assertSucceeded();
         assertThat(run.err()).containsOnlyOnce("is replaying the backup: 10 %").contains("70 %");
     }
 
     private Run takeOver(Promotion decided, String... options) throws IOException {
-        Path secret = StandaloneNameServer.secret(Files.createTempDirectory(directory, "run"));
+        Path secret = StandaloneNameServer.secretFile(Files.createTempDirectory(directory, "run"));
         List<String> words = new ArrayList<>(
                 List.of("backup", "promote", "--secret-file=" + secret, "--take-over", "--yes", "--output=json"));
         words.addAll(List.of(options));
         List<Server> servers = new ArrayList<>();
         try {
             for (int group = 0; group < Math.max(1, results.size()); group++) {
-                servers.add(replica(group, decided, secret));
+                servers.add(startFakeReplica(group, decided, secret));
                 words.add("--admin=127.0.0.1:" + servers.get(group).getPort());
             }
             return Run.of(words.toArray(String[]::new));
@@ -151,9 +155,9 @@ final class PromoteCommandTest {
         }
     }
 
-    private Server replica(int group, Promotion decided, Path secret) throws IOException {
+    private Server startFakeReplica(int group, Promotion decided, Path secret) throws IOException {
         NettyServerBuilder builder =
-                PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
+                PeerEndpoints.serverBuilder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
         new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).secureListener(builder);
         builder.addService(new AdminGrpc.AdminImplBase() {
             @Override
@@ -196,7 +200,7 @@ final class PromoteCommandTest {
                 promoted.set(true);
                 caller.onNext(PromoteStandbyResponse.newBuilder()
                         .setStatus(OK)
-                        .setPromotion(PROPOSED)
+                        .setPromotion(PROPOSED_PROMOTION)
                         .build());
                 caller.onCompleted();
             }

@@ -55,12 +55,12 @@ class RestoreTest {
     @Test
     void restoreIsPointInTimeAndStaleClientsCannotAffectOtherMessages() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
-            restoreUnderSurvivingClients(site);
+            restoreWhileClientsKeepRunning(site);
         }
     }
 
     /** Creates the site's broker group, restores it to an earlier time, and checks its state and its clients. */
-    static void restoreUnderSurvivingClients(Site site) throws Exception {
+    static void restoreWhileClientsKeepRunning(Site site) throws Exception {
         try (ArgosyClient client = site.create().client();
                 Producer producer = transactionalProducer(site, client);
                 SimpleConsumer billing = simpleConsumer(client, "billing", "orders");

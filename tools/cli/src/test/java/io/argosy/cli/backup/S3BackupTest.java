@@ -81,7 +81,7 @@ class S3BackupTest {
     void restoreIsPointInTimeAndRejectsOldReceiptHandlesAndTickets() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
-            RestoreTest.restoreUnderSurvivingClients(site);
+            RestoreTest.restoreWhileClientsKeepRunning(site);
         }
     }
 
@@ -218,7 +218,7 @@ class S3BackupTest {
                 sendSignal(s3, "CONT");
             }
 
-            assertThat(stalled.code()).as(stalled.out()).isOne();
+            assertThat(stalled.exitCode()).as(stalled.out()).isOne();
             assertThat(stalled.err())
                     .containsPattern("(?m)^g1 has \\S+B left to upload")
                     .contains("the hand-over is not complete after 6s");

@@ -188,12 +188,12 @@ class SalvageTest {
 
         site.runOk("consume orders --group", group + "-filtered", "--tag", "tag", "--count", "2")
                 .assertOutContains("first", "last");
-        assertRemotingPullsPass(site, group + "-remoting");
+        assertRemotingPullsSkipLostOffsets(site, group + "-remoting");
         assertThat(site.runOk("message list orders -o json").items()).hasSize(2);
         assertThat(site.runOk("message query orders --key key -o json").items()).hasSize(2);
     }
 
-    private static void assertRemotingPullsPass(Site site, String group) throws IOException {
+    private static void assertRemotingPullsSkipLostOffsets(Site site, String group) throws IOException {
         Map<String, String> pull = new HashMap<>(Map.of("consumerGroup", group, "topic", "orders", "queueId", "0"));
         pull.putAll(Map.of("queueOffset", "0", "maxMsgNums", "1", "sysFlag", "4", "subscription", "*"));
         List<String> bodies = new ArrayList<>();
@@ -201,7 +201,7 @@ class SalvageTest {
                 new RemotingSocket(site.config(site.leader()).listen().client().toString())) {
             await().untilAsserted(() -> {
                 RemotingSocket.Received response = socket.call(PULL_CODE, pull, "");
-                bodies.add(response.text());
+                bodies.add(response.bodyText());
                 pull.put("queueOffset", response.fields().getOrDefault("nextBeginOffset", pull.get("queueOffset")));
                 assertThat(pull).as(response.toString()).containsEntry("queueOffset", "4");
             });

@@ -51,7 +51,7 @@ final class Site implements AutoCloseable {
     }
 
     private final Path backupDir;
-    private final Path secret;
+    private final Path secretFile;
     private final PortBlockReservation ports;
     private final Namesrv namesrv;
     private final Map<Id, BrokerConfig> configs = new LinkedHashMap<>();
@@ -71,11 +71,11 @@ final class Site implements AutoCloseable {
 
     private Site(Path root, String name, int groups, UnaryOperator<DevPorts> shape) throws Exception {
         backupDir = Files.createDirectories(root.resolve("backup"));
-        secret = Files.exists(root.resolve("cluster.secret"))
+        secretFile = Files.exists(root.resolve("cluster.secret"))
                 ? root.resolve("cluster.secret")
-                : StandaloneNameServer.secret(root);
+                : StandaloneNameServer.secretFile(root);
         ports = PortBlockReservation.take(groups);
-        namesrv = StandaloneNameServer.start(ports.ports(), secret);
+        namesrv = StandaloneNameServer.start(ports.ports(), secretFile);
         for (int group = 1; group <= groups; group++) {
             DevPorts own = shape.apply(ports.ports()).ofGroup(group);
             for (int replica : own.addresses().keySet()) {
@@ -88,11 +88,12 @@ final class Site implements AutoCloseable {
     private BrokerConfig config(Id id, DevPorts own, Path directory) {
         HostPort ops = new HostPort("127.0.0.1", own.replicas().get(id.replica - 1) + 3);
         return BrokerConfig.local(
-                        id.replica, own.addresses(), ops, directory, secret, List.of(namesrv.registrationAddress()))
+                        id.replica, own.addresses(), ops, directory, secretFile, List.of(namesrv.registrationAddress()))
                 .withGroup(id.group)
                 .withBackup(BackupConfig.toDirectory(backupDir, Duration.ofMillis(100), Duration.ofSeconds(2)))
                 .withRaft(new BrokerConfig.Raft(
-                        RaftConfig.ElectionTiming.relaxed(own.addresses().size()),
+                        RaftConfig.ElectionTiming.withLongTestTimeouts(
+                                own.addresses().size()),
                         RaftConfig.ReplicationLimits.DEFAULT,
                         new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 24 << 20)));
     }
@@ -113,7 +114,7 @@ final class Site implements AutoCloseable {
         return Optional.ofNullable(configs.get(id)).orElseThrow();
     }
 
-    List<Id> ids() {
+    List<Id> replicaIds() {
         return List.copyOf(configs.keySet());
     }
 
@@ -123,8 +124,8 @@ final class Site implements AutoCloseable {
 
     /** Creates new broker groups, enables their backup, and waits until it can be restored. */
     Site create() {
-        ids().forEach(this::start);
-        ids().stream()
+        replicaIds().forEach(this::start);
+        replicaIds().stream()
                 .filter(id -> id.replica == 1)
                 .forEach(id -> await().ignoreExceptionsInstanceOf(CompletionException.class)
                         .until(() -> broker(id).node().bootstrap().join() != null));
@@ -146,7 +147,7 @@ final class Site implements AutoCloseable {
     }
 
     Site restoreAll(Optional<Instant> to) {
-        ids().forEach(id -> restore(id, to));
+        replicaIds().forEach(id -> restore(id, to));
         return this;
     }
 
@@ -161,7 +162,7 @@ final class Site implements AutoCloseable {
 
     Id leader() {
         return await().until(
-                        () -> ids().stream()
+                        () -> replicaIds().stream()
                                 .filter(id -> id.group.equals("g1"))
                                 .filter(id -> runningBroker(id)
                                         .filter(broker -> broker.node().status().isLeader())
@@ -179,7 +180,7 @@ final class Site implements AutoCloseable {
     }
 
     void stopAll() {
-        ids().forEach(this::stop);
+        replicaIds().forEach(this::stop);
     }
 
     /** Stops a replica and deletes its data directory. */
@@ -196,14 +197,14 @@ final class Site implements AutoCloseable {
 
     void wipeAll() {
         stopAll();
-        ids().forEach(this::wipe);
+        replicaIds().forEach(this::wipe);
     }
 
     /** Waits until all started replicas run as brokers, and clients can use them. */
     void awaitReady() {
         await().until(() ->
                 restoring.keySet().stream().allMatch(id -> runningBroker(id).isPresent()));
-        ids().stream()
+        replicaIds().stream()
                 .filter(id -> runningBroker(id).isPresent())
                 .collect(Collectors.groupingBy(Id::group, Collectors.mapping(this::broker, Collectors.toList())))
                 .values()
@@ -214,7 +215,7 @@ final class Site implements AutoCloseable {
     void awaitArchived() throws IOException {
         for (JsonNode row : backupStatuses()) {
             String group = row.get("brokerGroup").asText();
-            long commitIndex = ids().stream()
+            long commitIndex = replicaIds().stream()
                     .filter(id -> id.group.equals(group))
                     .flatMap(id -> runningBroker(id).stream())
                     .mapToLong(broker -> broker.node().status().commitIndex())
@@ -259,7 +260,7 @@ final class Site implements AutoCloseable {
     /** Returns the admin address of one started replica of each broker group. */
     String adminAddresses() {
         Map<String, String> first = new LinkedHashMap<>();
-        ids().stream()
+        replicaIds().stream()
                 .filter(id -> restoring.containsKey(id) || brokers.containsKey(id))
                 .forEach(id ->
                         first.putIfAbsent(id.group, config(id).listen().admin().toString()));
@@ -267,7 +268,7 @@ final class Site implements AutoCloseable {
     }
 
     Run tryPromote(String... options) {
-        return run(Run.concat(Run.words("backup promote --yes --admin", adminAddresses()), options));
+        return run(Run.concat(Run.splitArgs("backup promote --yes --admin", adminAddresses()), options));
     }
 
     /** Promotes all broker groups, and waits until clients can use them. */
@@ -278,7 +279,7 @@ final class Site implements AutoCloseable {
     }
 
     Run run(String... args) {
-        return Run.withOptions(args, "--endpoints", endpoints(), "--secret-file", secret.toString());
+        return Run.withOptions(args, "--endpoints", endpoints(), "--secret-file", secretFile.toString());
     }
 
     Run runOk(String... args) {

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Follows a backup with a standby site, and promotes it. */
 class StandbyTest {
 
-    private static final Optional<Instant> NEWEST = Optional.empty();
+    private static final Optional<Instant> LATEST_RESTORE_POINT = Optional.empty();
 
     @TempDir
     private Path root;
@@ -53,7 +53,7 @@ class StandbyTest {
                 Site standby = Site.withOneReplica(root, "standby");
                 ArgosyClient client = primary.create().client();
                 Producer producer = client.producer().build()) {
-            standby.restoreAll(NEWEST).awaitRestores("following");
+            standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Map<Position, String> acknowledged = send(producer, "orders", "kept-", 100);
 
             String[] options = handOver(primary);
@@ -78,9 +78,9 @@ class StandbyTest {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
             primary.create().runOk("topic create orders --queues 2 --broker-group g1,g2");
-            standby.restoreAll(NEWEST).awaitRestores("following");
-            assertThat(get(standby, "/metrics").body()).contains("argosy_standby_lag_seconds");
-            assertThat(get(standby, "/readyz")).satisfies(response -> {
+            standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
+            assertThat(httpGet(standby, "/metrics").body()).contains("argosy_standby_lag_seconds");
+            assertThat(httpGet(standby, "/readyz")).satisfies(response -> {
                 assertThat(response.statusCode()).isEqualTo(503);
                 assertThat(response.body()).contains("a standby of file:");
             });
@@ -119,7 +119,7 @@ class StandbyTest {
                 Instant time = StoredMessages.timeBetweenRequests();
                 send(producer, "orders", "undone-", 10);
                 primary.awaitArchived();
-                second.restoreAll(NEWEST).awaitRestores("following");
+                second.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
 
                 first.restoreAll(Optional.of(time)).promote("--take-over");
 
@@ -144,11 +144,11 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void standbyReplaysSavedMessagesAndKeepsThemInItsBackup() throws Exception {
+    void standbyReplaysAndBacksUpUnreadMessagesSavedFromRetention() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
             primary.create().runOk("topic create invoices --queues 1");
-            standby.restoreAll(NEWEST).awaitRestores("following");
+            standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Map<Position, String> unread;
             try (ArgosyClient client = primary.client();
                     Producer producer = uncompressedProducer(client);
@@ -172,7 +172,7 @@ class StandbyTest {
             assertThat(standby.read("invoices")).isEqualTo(unread);
             standby.awaitArchived();
             standby.wipeAll();
-            standby.restoreAll(NEWEST).promote("--copy");
+            standby.restoreAll(LATEST_RESTORE_POINT).promote("--copy");
             assertThat(standby.read("invoices")).isEqualTo(unread);
         }
     }
@@ -184,9 +184,9 @@ class StandbyTest {
                 Site standby = new Site(root, "standby", 1);
                 ArgosyClient client = primary.create().client();
                 Producer producer = client.producer().build()) {
-            standby.restoreAll(NEWEST).awaitRestores("following");
+            standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             standby.wipe(g1(1));
-            standby.restore(g1(1), NEWEST);
+            standby.restore(g1(1), LATEST_RESTORE_POINT);
             Map<Position, String> expected = send(producer, "orders", "kept-", 10);
             primary.awaitArchived();
             standby.awaitRestores("following");
@@ -197,17 +197,17 @@ class StandbyTest {
             standby.stopAll();
             Instant promoted = StoredMessages.timeBetweenRequests();
             send(producer, "orders", "only-in-primary-", 10);
-            standby.restore(g1(3), NEWEST);
+            standby.restore(g1(3), LATEST_RESTORE_POINT);
             awaitReplayedAfter(standby, promoted);
-            standby.restore(g1(1), NEWEST);
-            standby.restore(g1(2), NEWEST);
+            standby.restore(g1(1), LATEST_RESTORE_POINT);
+            standby.restore(g1(2), LATEST_RESTORE_POINT);
             standby.awaitReady();
             standby.runOk("raft transfer --to 3");
             assertThat(standby.read("orders")).isEqualTo(expected);
 
             // With the restore keys still in place, a new disk waits to be added like any other.
             standby.wipe(g1(2));
-            standby.restore(g1(2), NEWEST);
+            standby.restore(g1(2), LATEST_RESTORE_POINT);
             await().until(() -> standby.runningBroker(g1(2)).isPresent());
             assertThat(standby.broker(g1(2)).node().status().lastIndex()).isZero();
         }
@@ -223,12 +223,12 @@ class StandbyTest {
             site.wipe(g1(1));
             site.wipe(g1(3));
 
-            site.restoreAll(NEWEST);
+            site.restoreAll(LATEST_RESTORE_POINT);
             await().untilAsserted(() -> assertThat(
                             site.restoreStatuses().at("/0/problem").asText())
                     .contains("replica 2", "move its data directory aside"));
             site.wipe(g1(2));
-            site.restore(g1(2), NEWEST);
+            site.restore(g1(2), LATEST_RESTORE_POINT);
             site.promote("--take-over");
 
             assertThat(site.read("orders")).isEqualTo(expected);
@@ -243,7 +243,7 @@ class StandbyTest {
             Map<Position, String> expected;
             try (ArgosyClient client = primary.create().client();
                     Producer producer = client.producer().build()) {
-                standby.restoreAll(NEWEST).awaitRestores("following");
+                standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
                 standby.stop(g1(1));
                 standby.stop(g1(2));
                 expected = send(producer, "orders", "kept-", 10);
@@ -255,7 +255,7 @@ class StandbyTest {
             standby.stopAll();
             Files.move(primary.backupDir(), root.resolve("unmounted"));
             Files.createDirectory(primary.backupDir());
-            standby.restoreAll(NEWEST).awaitRestores("failed");
+            standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("failed");
 
             assertRejected(standby.tryPromote("--take-over"), "--copy promotes what was replayed");
             standby.promote("--copy").assertErrContains("may lack newer entries");
@@ -271,7 +271,7 @@ class StandbyTest {
                 Site standby = new Site(root, "standby", 1);
                 ArgosyClient client = primary.create().client();
                 Producer producer = uncompressedProducer(client)) {
-            standby.restoreAll(NEWEST).awaitRestores("following");
+            standby.restoreAll(LATEST_RESTORE_POINT).awaitRestores("following");
             Path unmounted = Files.move(primary.backupDir(), root.resolve("unmounted"));
             Files.createFile(primary.backupDir());
             Map<Position, String> invoices = send(producer, "invoices", "invoice-", 20, 10_000);
@@ -279,7 +279,7 @@ class StandbyTest {
             await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
                     && !primary.backupStatuses().get(0).get("gaps").isEmpty());
             primary.run("cluster status").assertExitCode(5);
-            await().untilAsserted(() -> assertThat(get(primary, "/metrics").body())
+            await().untilAsserted(() -> assertThat(httpGet(primary, "/metrics").body())
                     .containsPattern("argosy_backup_gaps_total\\S* 1")
                     .containsPattern("argosy_backup_recent_gaps\\S* 1"));
             Files.delete(primary.backupDir());
@@ -299,7 +299,7 @@ class StandbyTest {
             // The leader keeps some chunks in memory during the outage, so only the journal knows where the gap begins.
             Archive archive = new Archive(new DirectoryStore(primary.backupDir()), ArchiveKeys.NONE, "g1");
             Gap gap = archive.currentTimeline().orElseThrow().head().gaps().get(0);
-            Instant inGap = gap.last().time().plusMillis(1);
+            Instant inGap = gap.lastBeforeGap().time().plusMillis(1);
             standby.restoreAll(Optional.of(inGap)).awaitRestores("failed");
             assertRejected(standby.tryPromote("--copy"), "in a gap", "nearest earlier", "nearest later");
         }
@@ -312,18 +312,18 @@ class StandbyTest {
                 Site clone = new Site(root, "clone", 1)) {
             original.create().stopAll();
             copy(root.resolve("original"), root.resolve("clone"));
-            original.ids().forEach(original::start);
+            original.replicaIds().forEach(original::start);
             original.awaitReady();
             Map<Position, String> expected = original.sendOrders("original-", 10);
             original.awaitArchived();
 
-            clone.ids().forEach(clone::start);
+            clone.replicaIds().forEach(clone::start);
             clone.awaitReady();
             clone.sendOrders("clone-", 40);
             clone.awaitBackupState("diverged");
             original.stopAll();
             clone.wipeAll();
-            clone.restoreAll(NEWEST).promote("--copy");
+            clone.restoreAll(LATEST_RESTORE_POINT).promote("--copy");
             assertThat(clone.read("orders")).isEqualTo(expected);
         }
     }
@@ -360,7 +360,7 @@ class StandbyTest {
                 .allMatch(row -> Instant.parse(row.get("replayedTo").asText()).isAfter(time)));
     }
 
-    private static HttpResponse<String> get(Site site, String path) throws IOException, InterruptedException {
+    private static HttpResponse<String> httpGet(Site site, String path) throws IOException, InterruptedException {
         URI uri = URI.create("http://" + site.config(g1(1)).listen().ops() + path);
         return HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());

@@ -61,7 +61,7 @@ final class BrokerGroupDrainTest {
     @BeforeEach
     void start() {
         cluster = TestClusters.start(directory, ports -> ports.alone().withGroups(2));
-        await().untilAsserted(() -> assertThat(stages()).containsExactly("g1 serving", "g2 serving"));
+        await().untilAsserted(() -> assertThat(brokerGroupDrainStates()).containsExactly("g1 serving", "g2 serving"));
     }
 
     private HostPort firstBrokerAddress() {
@@ -77,13 +77,13 @@ final class BrokerGroupDrainTest {
         awaitRoute("steps", queues -> anyHostedBy("g1", queues));
         assertThat(runRejected("broker-group remove g1")).contains("has not been drained");
 
-        messagesInOrderStayInOrderThroughDrainAndUndrain();
+        assertFifoOrderSurvivesDrainAndUndrain();
         runOk("broker-group undrain g1");
         assertRemainingDataIsReported();
         removeGroupPermanently();
     }
 
-    private void messagesInOrderStayInOrderThroughDrainAndUndrain() throws IOException {
+    private void assertFifoOrderSurvivesDrainAndUndrain() throws IOException {
         int sent = 0;
         for (String command : List.of("list", "drain g1", "undrain g1", "drain g1")) {
             runOk("broker-group " + command);
@@ -99,7 +99,7 @@ final class BrokerGroupDrainTest {
             }
         }
 
-        assertThat(stages()).containsExactly("g1 leaving", "g2 serving");
+        assertThat(brokerGroupDrainStates()).containsExactly("g1 leaving", "g2 serving");
         assertThat(run("cluster status").out()).containsPattern("g1/1 .* draining");
         assertThat(runRejected("broker-group drain g2")).contains("cannot drain the last active broker group");
         assertThat(read("steps", "workers", sent))
@@ -132,7 +132,7 @@ final class BrokerGroupDrainTest {
             assertThat(producer.recall("orders", delayed.recallHandle().orElseThrow()))
                     .isTrue();
         }
-        newMessagesAndTopicsGoToTheOtherGroup();
+        assertNewDataGoesToOtherGroup();
 
         runOk("group create billing");
         runOk("group seek billing orders --to-earliest");
@@ -160,7 +160,7 @@ final class BrokerGroupDrainTest {
         await().untilAsserted(() -> assertThat(remainingData()).isEmpty());
     }
 
-    private void newMessagesAndTopicsGoToTheOtherGroup() throws IOException {
+    private void assertNewDataGoesToOtherGroup() throws IOException {
         awaitRoute("orders", queues -> anyHostedBy("g2", queues));
         try (ArgosyClient client = client();
                 Producer producer = client.producer().build()) {
@@ -174,8 +174,9 @@ final class BrokerGroupDrainTest {
         }
         // Send like the Go and Rust clients, which ignore that a queue is read-only.
         cluster.replicas().advanceTime(Duration.ofSeconds(35));
-        ManagedChannel channel =
-                PeerEndpoints.channel(firstBrokerAddress().resolve(), 1 << 20).build();
+        ManagedChannel channel = PeerEndpoints.channelBuilder(
+                        firstBrokerAddress().resolve(), 1 << 20)
+                .build();
         try {
             Metadata headers = new Metadata();
             headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "stubborn");
@@ -212,12 +213,12 @@ final class BrokerGroupDrainTest {
                         "1 deleted topic that could still be restored: steps with 20 messages");
 
         runOk("broker-group remove g1 --yes");
-        assertIsGone();
+        assertGroupIsRemoved();
         runOk("cluster status");
 
         cluster.replicas().kill(1);
         cluster.replicas().start(1);
-        assertIsGone();
+        assertGroupIsRemoved();
 
         // 'argosy dev' waits for these broker groups at its next start, even if a removed one's directory is deleted.
         assertThat(cluster.servingGroups()).containsExactly("g2");
@@ -225,9 +226,9 @@ final class BrokerGroupDrainTest {
         assertThat(DevCluster.groupsIn(directory)).isEqualTo(4);
     }
 
-    private void assertIsGone() {
+    private void assertGroupIsRemoved() {
         await().until(() -> !acceptsClients(firstBrokerAddress()));
-        await().untilAsserted(() -> assertThat(stages()).containsExactly("g2 serving"));
+        await().untilAsserted(() -> assertThat(brokerGroupDrainStates()).containsExactly("g2 serving"));
     }
 
     private static boolean acceptsClients(HostPort address) {
@@ -275,7 +276,7 @@ final class BrokerGroupDrainTest {
         return texts;
     }
 
-    private List<String> stages() throws IOException {
+    private List<String> brokerGroupDrainStates() throws IOException {
         List<String> stages = new ArrayList<>();
         for (JsonNode item : runOk("broker-group list -o json").items()) {
             stages.add(item.get("name").asText() + " " + item.get("stage").asText());

@@ -50,11 +50,11 @@ final class ClusterHealthTest {
                 .setRole(role)
                 .setLeaderId(1)
                 .setDiskState("OK")
-                .setStoreUuid(store(id))
+                .setStoreUuid(storeUuid(id))
                 .setEncryption(ENCRYPTED);
         for (int member = 1; member <= 3; member++) {
             response.addMembers(
-                    MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(store(member)));
+                    MemberInfo.newBuilder().setReplicaId(member).setVoter(true).setStoreUuid(storeUuid(member)));
         }
         return response;
     }
@@ -71,7 +71,7 @@ final class ClusterHealthTest {
         return DescribeReplicaResponse.newBuilder().setReplicaId(id).setRole("UNBORN");
     }
 
-    private static ByteString store(int number) {
+    private static ByteString storeUuid(int number) {
         return ByteString.copyFromUtf8("store " + number);
     }
 
@@ -91,7 +91,7 @@ final class ClusterHealthTest {
         return health(seen).problems();
     }
 
-    private static AbstractStringAssert<?> assertThatOnly(List<String> lines) {
+    private static AbstractStringAssert<?> assertThatSingleLine(List<String> lines) {
         return assertThat(lines).singleElement().asString();
     }
 
@@ -104,7 +104,7 @@ final class ClusterHealthTest {
     void openPortWithoutAccessControlIsReported() {
         ClusterHealth health = health(observedReplica(leader().setOpenToAll(true)), FOLLOWER_2);
 
-        assertThatOnly(health.notes()).contains("reach g1/1 over the network", "argosy cluster access log");
+        assertThatSingleLine(health.notes()).contains("reach g1/1 over the network", "argosy cluster access log");
     }
 
     @Test
@@ -115,7 +115,7 @@ final class ClusterHealthTest {
                 observedReplica(leader().addNameServers(older).addNameServers(upgraded)),
                 observedReplica(follower(2).clearEncryption().addNameServers(older)));
 
-        assertThatOnly(health.notes())
+        assertThatSingleLine(health.notes())
                 .contains("g1/2, name server 127.0.0.1:8082 still accepts", "'peer.tls: required'");
     }
 
@@ -125,7 +125,7 @@ final class ClusterHealthTest {
 
         assertThat(leaderNotes(leader().setEncryption(open))).isEmpty();
         assertThat(leaderNotes(leader().setChecksUsers(true))).isEmpty();
-        assertThatOnly(leaderNotes(leader().setEncryption(open).setChecksUsers(true)))
+        assertThatSingleLine(leaderNotes(leader().setEncryption(open).setChecksUsers(true)))
                 .contains("connect to g1/1", "'client.tls: required'");
     }
 
@@ -150,13 +150,13 @@ final class ClusterHealthTest {
                 .containsExactly(
                         "the certificate that g1/1 presents to clients expires in 13 days: replace its files; no restart is"
                                 + " needed");
-        assertThatOnly(leaderNotes(leader().setEncryption(ends.setCertificateSeconds(-1))))
+        assertThatSingleLine(leaderNotes(leader().setEncryption(ends.setCertificateSeconds(-1))))
                 .contains("has expired");
         assertThat(leaderNotes(
                         leader().setEncryption(ends.setCertificateSeconds(day).setRenewSeconds(1))))
                 .as("a short-lived certificate that is not due for renewal")
                 .isEmpty();
-        assertThatOnly(leaderNotes(leader().setEncryption(ends.setRenewSeconds(-1))))
+        assertThatSingleLine(leaderNotes(leader().setEncryption(ends.setRenewSeconds(-1))))
                 .contains("expires in 24 hours");
     }
 
@@ -181,7 +181,7 @@ final class ClusterHealthTest {
     }
 
     /** Each argument lists the cluster secrets that one server accepts, separated by commas. */
-    private static ObservedReplica[] acceptingSecrets(String ofLeader, String ofFollower, String ofNameServer) {
+    private static ObservedReplica[] replicasAcceptingSecrets(String ofLeader, String ofFollower, String ofNameServer) {
         var nameServer = nameServer(8082, "REGISTERED").setEncryption(encryptionWith(ofNameServer));
         return new ObservedReplica[] {
             observedReplica(leader().setEncryption(encryptionWith(ofLeader)).addNameServers(nameServer)),
@@ -191,18 +191,18 @@ final class ClusterHealthTest {
 
     @Test
     void serversThatStillAcceptTheOldSecretAreAProblem() {
-        assertThatOnly(problems(acceptingSecrets("new", "old,new", "old,new")))
+        assertThatSingleLine(problems(replicasAcceptingSecrets("new", "old,new", "old,new")))
                 .startsWith("the old cluster secret is still accepted by name server 127.0.0.1:8082, replica g1/2: ")
                 .contains("only the new secret");
-        assertThat(problems(acceptingSecrets("new", "new", "new"))).isEmpty();
+        assertThat(problems(replicasAcceptingSecrets("new", "new", "new"))).isEmpty();
     }
 
     @Test
     void serversWithoutTheNewSecretAreAProblem() {
-        assertThatOnly(problems(acceptingSecrets("old,new", "old,new", "old")))
+        assertThatSingleLine(problems(replicasAcceptingSecrets("old,new", "old,new", "old")))
                 .startsWith("the new cluster secret is missing on name server 127.0.0.1:8082: ");
         // The name server's connection was opened before the rotation.
-        assertThat(problems(acceptingSecrets("new", "new", "old")))
+        assertThat(problems(replicasAcceptingSecrets("new", "new", "old")))
                 .containsExactly(
                         "name server 127.0.0.1:8082: its cluster secret differs from that of the other servers: correct the"
                                 + " file named by its 'secretFile' setting. The server reloads the file within seconds");
@@ -215,7 +215,7 @@ final class ClusterHealthTest {
 
         ClusterHealth health = health(observedReplica(leader().addNameServers(rejects)));
 
-        assertThatOnly(health.problems())
+        assertThatSingleLine(health.problems())
                 .startsWith("name server 127.0.0.1:8082: its cluster secret differs from that of the other servers");
         assertThat(health.notes()).isEmpty();
     }
@@ -224,15 +224,15 @@ final class ClusterHealthTest {
     void clusterSecretThatCannotDecryptUserSecretsIsAProblem() {
         var locked = leader().setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
 
-        assertThatOnly(problems(observedReplica(locked))).startsWith("no user can log in at replica g1/1");
+        assertThatSingleLine(problems(observedReplica(locked))).startsWith("no user can log in at replica g1/1");
     }
 
     @Test
     void secretRotationInProgressIsReported() {
-        ObservedReplica[] all = acceptingSecrets("old,new", "old,new", "old,new");
+        ObservedReplica[] all = replicasAcceptingSecrets("old,new", "old,new", "old,new");
 
         assertThat(problems(all)).isEmpty();
-        assertThatOnly(notes(all)).startsWith("all servers accept two cluster secrets");
+        assertThatSingleLine(notes(all)).startsWith("all servers accept two cluster secrets");
     }
 
     @Test
@@ -270,9 +270,9 @@ final class ClusterHealthTest {
 
     @Test
     void wipedReplicaGetsAdviceToReplaceItInsteadOfAddingItAgain() {
-        var emptied = emptyReplica(3).setStoreUuid(store(9));
+        var emptied = emptyReplica(3).setStoreUuid(storeUuid(9));
 
-        assertThatOnly(problems(LEADER, FOLLOWER_2, observedReplica(emptied)))
+        assertThatSingleLine(problems(LEADER, FOLLOWER_2, observedReplica(emptied)))
                 .contains("replica g1/3 has lost its data")
                 .contains("Its ID cannot be reused")
                 .contains("'argosy raft replace --replica 3 --with N --peer HOST:PORT'");
@@ -291,11 +291,12 @@ final class ClusterHealthTest {
         DescribeReplicaResponse.Builder full =
                 leader().setDiskState("FULL").setDiskBytes(1_000_000).setLogBytes(5_000);
 
-        assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
+        assertThatSingleLine(
+                        problems(observedReplica(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
                 .contains("its log has reached raft.maxBytes (5010 bytes)");
-        assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
+        assertThatSingleLine(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
                 .contains("its disk is full, with 100 bytes left");
-        assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
+        assertThatSingleLine(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
                 .contains("its disk is full");
     }
 
@@ -344,7 +345,8 @@ final class ClusterHealthTest {
         for (int id = 4; id <= 5; id++) {
             leader.addMembers(MemberInfo.newBuilder().setReplicaId(id).setVoter(true));
         }
-        assertThatOnly(problems(observedReplica(leader), FOLLOWER_3)).contains("1 more can fail", "It is running");
+        assertThatSingleLine(problems(observedReplica(leader), FOLLOWER_3))
+                .contains("1 more can fail", "It is running");
     }
 
     @Test
@@ -352,7 +354,7 @@ final class ClusterHealthTest {
         Replica gone = new Replica(1, "127.0.0.1:1", "127.0.0.1:3", false);
         ObservedReplica down = new ObservedReplica(GROUP, gone, Optional.empty(), "refused");
 
-        assertThatOnly(problems(down, down, down)).contains("none of its replicas responds");
+        assertThatSingleLine(problems(down, down, down)).contains("none of its replicas responds");
         assertThat(problems(unresponsive(1, "no route"), unresponsive(2, "no route")))
                 .as("the replicas are connected to the name server")
                 .containsExactly("replica g1/1: no route", "replica g1/2: no route");
@@ -379,11 +381,11 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void frequentLeaderChangesAreANoteNotAProblem() {
+    void frequentLeaderChangesAreOnlyInformational() {
         ClusterHealth health = health(observedReplica(leader().setRecentLeaderChanges(9)));
 
         assertThat(health.problems()).isEmpty();
-        assertThatOnly(health.notes()).contains("broker group g1 had 9 leader changes in 10 minutes");
+        assertThatSingleLine(health.notes()).contains("broker group g1 had 9 leader changes in 10 minutes");
     }
 
     @Test
@@ -392,7 +394,7 @@ final class ClusterHealthTest {
 
         ClusterHealth health = health(observedReplica(leader().addDeletedUnread(lost)));
 
-        assertThatOnly(health.notes()).contains("1 unread message was deleted from topic load");
+        assertThatSingleLine(health.notes()).contains("1 unread message was deleted from topic load");
     }
 
     @Test
@@ -413,7 +415,7 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void fewerThanThreeVotersIsANoteAndNotAProblem() {
+    void fewerThanThreeVotersIsOnlyInformational() {
         List<List<String>> notes = new ArrayList<>();
         for (int voters = 1; voters <= 3; voters++) {
             DescribeReplicaResponse.Builder leader = leader();
@@ -423,9 +425,9 @@ final class ClusterHealthTest {
             notes.add(health.notes());
         }
 
-        assertThatOnly(notes.get(0))
+        assertThatSingleLine(notes.get(0))
                 .startsWith("broker group g1 has one replica, so its disk holds the only copy of the data");
-        assertThatOnly(notes.get(1))
+        assertThatSingleLine(notes.get(1))
                 .startsWith("broker group g1 has two replicas, so it is unavailable if either stops");
         assertThat(notes.get(2)).isEmpty();
     }
@@ -452,8 +454,10 @@ final class ClusterHealthTest {
     @Test
     void nameServerIsNotBlamedForAReplicaThatLostItsData() {
         var unreachable = nameServer(9, "UNREACHABLE");
-        ObservedReplica emptied = observedReplica(
-                emptyReplica(3).setStoreUuid(store(9)).setEncryption(ENCRYPTED).addNameServers(unreachable));
+        ObservedReplica emptied = observedReplica(emptyReplica(3)
+                .setStoreUuid(storeUuid(9))
+                .setEncryption(ENCRYPTED)
+                .addNameServers(unreachable));
         ObservedReplica follower = observedReplica(follower(2).addNameServers(unreachable));
 
         assertThat(notes(LEADER, emptied)).isEmpty();
@@ -480,7 +484,7 @@ final class ClusterHealthTest {
                 emptyReplica(2).build(),
                 emptyReplica(3).build());
 
-        assertThat(NoLeaderDiagnosis.problem(responses.get(0), responses))
+        assertThat(NoLeaderDiagnosis.explainMissingLeader(responses.get(0), responses))
                 .isEqualTo(
                         "no leader: 1 of 3 voters respond, 2 needed; 2, 3 lost all data and can no longer vote. Because too"
                                 + " many disks are lost, use 'argosy raft recover' to continue with the surviving replicas");

@@ -39,7 +39,7 @@ final class DrainTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** Returns the statuses of all replicas. Replica 1 is the leader. */
-    private static List<DescribeReplicaResponse> group(int voters, int... lagging) {
+    private static List<DescribeReplicaResponse> replicaStatuses(int voters, int... lagging) {
         DescribeReplicaResponse.Builder leader = DescribeReplicaResponse.newBuilder()
                 .setGroupName("g1")
                 .setReplicaId(1)
@@ -60,19 +60,23 @@ final class DrainTest {
 
     @Test
     void drainRequiresACaughtUpMajorityOfOtherReplicas() {
-        assertThat(DrainReplicaCommand.drainBlocker(1, group(3))).isEmpty();
-        assertThat(DrainReplicaCommand.drainBlocker(2, group(3, 2))).isEmpty();
-        assertThat(DrainReplicaCommand.drainBlocker(2, group(3, 3))).contains("replica 3 has not caught up");
-        assertThat(DrainReplicaCommand.drainBlocker(1, group(5, 4))).isEmpty();
-        assertThat(DrainReplicaCommand.drainBlocker(1, group(5, 4, 5))).isPresent();
-        assertThat(DrainReplicaCommand.drainBlocker(1, List.of())).isPresent();
+        assertThat(DrainReplicaCommand.reasonNotToDrain(1, replicaStatuses(3))).isEmpty();
+        assertThat(DrainReplicaCommand.reasonNotToDrain(2, replicaStatuses(3, 2)))
+                .isEmpty();
+        assertThat(DrainReplicaCommand.reasonNotToDrain(2, replicaStatuses(3, 3)))
+                .contains("replica 3 has not caught up");
+        assertThat(DrainReplicaCommand.reasonNotToDrain(1, replicaStatuses(5, 4)))
+                .isEmpty();
+        assertThat(DrainReplicaCommand.reasonNotToDrain(1, replicaStatuses(5, 4, 5)))
+                .isPresent();
+        assertThat(DrainReplicaCommand.reasonNotToDrain(1, List.of())).isPresent();
     }
 
     @Test
     void drainWithOneOrTwoReplicasReportsTheOutage() {
-        assertThatThrownBy(() -> DrainReplicaCommand.drainBlocker(1, group(1)))
+        assertThatThrownBy(() -> DrainReplicaCommand.reasonNotToDrain(1, replicaStatuses(1)))
                 .hasMessageContaining("only this replica, so it is unavailable");
-        assertThatThrownBy(() -> DrainReplicaCommand.drainBlocker(2, group(2)))
+        assertThatThrownBy(() -> DrainReplicaCommand.reasonNotToDrain(2, replicaStatuses(2)))
                 .hasMessageContaining("two replicas, so it is unavailable");
     }
 

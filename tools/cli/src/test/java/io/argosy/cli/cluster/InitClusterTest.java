@@ -34,7 +34,7 @@ final class InitClusterTest {
         init("--hosts", "mq1,mq2,mq3")
                 .assertSucceeded()
                 .assertOutContains("systemctl enable --now argosy-namesrv argosy-broker@g1");
-        BrokerConfig config = read("g1", "mq3");
+        BrokerConfig config = readBrokerConfig("g1", "mq3");
         assertThat(config.replica()).isEqualTo(3);
         assertThat(config.nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:8082", "mq3:8082");
         assertThat(config.hosts().flatMap(HostList::bootstrapAt).orElseThrow()).isBetween(before, Instant.now());
@@ -64,7 +64,9 @@ final class InitClusterTest {
         init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000")
                 .assertErrContains("at least three hosts");
         assertThat(outputDir().toFile().list()).containsExactly("broker-g2.yaml");
-        assertThat(read("g2", "mq5").nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:9000");
+        assertThat(readBrokerConfig("g2", "mq5").nameServers())
+                .map(HostPort::toString)
+                .containsExactly("mq1:8082", "mq2:9000");
     }
 
     @Test
@@ -73,7 +75,7 @@ final class InitClusterTest {
 
         init("--hosts", "fd00::1,[fd00::2]:2000,null", "--group", "null", "--data-dir", data);
 
-        BrokerConfig config = read("null", "2");
+        BrokerConfig config = readBrokerConfig("null", "2");
         assertThat(config.group()).isEqualTo("null");
         assertThat(config.dataDir()).hasToString(data + "/broker-null");
         assertThat(config.replicas().values())
@@ -105,10 +107,10 @@ final class InitClusterTest {
     }
 
     private Run init(String... options) {
-        return Run.withOptions(Run.words("cluster init --out", outputDir().toString()), options);
+        return Run.withOptions(Run.splitArgs("cluster init --out", outputDir().toString()), options);
     }
 
-    private BrokerConfig read(String group, String self) {
+    private BrokerConfig readBrokerConfig(String group, String self) {
         return BrokerConfigFile.read(
                 Optional.of(outputDir().resolve("broker-" + group + ".yaml")), Map.of("ARGOSY_SELF", self));
     }

@@ -53,11 +53,11 @@ final class OperatorTextsTest {
                 .setSilentMillis(2_600)
                 .build();
 
-        assertThat(RaftStatusCommand.state(frozen)).isEqualTo("PROBE, silent 2.6 s");
+        assertThat(RaftStatusCommand.stateText(frozen)).isEqualTo("PROBE, silent 2.6 s");
         PeerProgress never = frozen.toBuilder().setNeverAnswered(true).build();
-        assertThat(RaftStatusCommand.state(never))
+        assertThat(RaftStatusCommand.stateText(never))
                 .isEqualTo("PROBE, silent since the current leader was elected, 2.6 s");
-        assertThat(RaftStatusCommand.state(
+        assertThat(RaftStatusCommand.stateText(
                         never.toBuilder().setStanding("LEARNER").build()))
                 .isEqualTo("PROBE, no response to the current leader yet, 2.6 s");
     }

@@ -50,7 +50,7 @@ final class RejectedChangesTest {
     private final Map<Integer, Broker> brokers = new HashMap<>();
     private final PortBlockReservation reservation = PortBlockReservation.take(1);
     private final DevPorts ports = reservation.ports();
-    private HostPort fourthClient = ports.namesrvAt(0);
+    private HostPort fourthReplicaClientAddress = ports.namesrvAt(0);
     private Path secret = Path.of("");
     private List<HostPort> nameServers = List.of();
     private Namesrv namesrv;
@@ -58,8 +58,8 @@ final class RejectedChangesTest {
     @BeforeEach
     void start() throws Exception {
         // The name server uses only the first three of its ports in the block.
-        fourthClient = ports.namesrvAt(4);
-        secret = StandaloneNameServer.secret(directory);
+        fourthReplicaClientAddress = ports.namesrvAt(4);
+        secret = StandaloneNameServer.secretFile(directory);
         namesrv = StandaloneNameServer.start(ports, secret);
         nameServers = List.of(namesrv.registrationAddress());
         for (int id = 1; id <= 3; id++) {
@@ -92,16 +92,16 @@ final class RejectedChangesTest {
         assertRejected(nobody, "priority --replica 9 --priority 1");
         assertRejected(
                 "broker group g1 has no replica 9: 'argosy raft status' lists its replicas", "scrub --replica 9");
-        assertRejected(nobody, "replace --replica 9 --with 4 --peer " + peer(4));
+        assertRejected(nobody, "replace --replica 9 --with 4 --peer " + peerAddress(4));
         // Replacing a replica with itself or with another voter would only shrink the broker group.
         assertUsageError(
                 "replica " + third + " cannot replace itself: set --with to an ID that was never used",
-                "replace --replica " + third + " --with " + third + " --peer " + peer(third));
+                "replace --replica " + third + " --with " + third + " --peer " + peerAddress(third));
         assertRejected(
                 "replica " + second + " is already a voter, so it cannot replace replica " + third
                         + ". Set --with to an ID that was never used. If you only want to finish an interrupted replacement or to reduce the"
                         + " number of voters, run 'argosy raft remove --replica " + third + "'",
-                "replace --replica " + third + " --with " + second + " --peer " + peer(second));
+                "replace --replica " + third + " --with " + second + " --peer " + peerAddress(second));
         // Nothing to do.
         assertRejected("replica " + second + " is already a voter: no change is needed", "promote --replica " + second);
         assertThat(run("transfer --to " + leader).out()).startsWith("replica " + leader + " is the leader");
@@ -110,58 +110,61 @@ final class RejectedChangesTest {
         assertRejected(
                 "replica " + second + " is already a member; if its disk is new or was wiped it needs a new id: add it"
                         + " with a new id, then remove the old id",
-                "add --replica " + second + " --peer " + peer(second));
+                "add --replica " + second + " --peer " + peerAddress(second));
         assertRejected(
-                "the process at " + peer(second) + " is replica " + second
+                "the process at " + peerAddress(second) + " is replica " + second
                         + ", not 4: specify the peer address of replica 4",
-                "add --replica 4 --peer " + peer(second));
+                "add --replica 4 --peer " + peerAddress(second));
         assertRejected(
-                "cannot reach replica 4 at " + peer(4)
+                "cannot reach replica 4 at " + peerAddress(4)
                         + " (no process listens there): check that it is running and that this is its peer address",
-                "add --replica 4 --peer " + peer(4));
+                "add --replica 4 --peer " + peerAddress(4));
         Run noAddress = run("add --replica 4 --peer 4");
         noAddress.assertExitCode(CliExitCodes.USAGE);
         assertThat(noAddress.err())
                 .isEqualTo("argosy: '4' is not a valid address; use HOST:PORT" + System.lineSeparator());
         assertUsageError("'0' is not a replica ID: use a number from 1 to 1023", "promote --replica 0");
         assertUsageError(
-                "'5000' is not a replica ID: use a number from 1 to 1023", "add --replica 5000 --peer " + peer(4));
+                "'5000' is not a replica ID: use a number from 1 to 1023",
+                "add --replica 5000 --peer " + peerAddress(4));
         assertUsageError(
                 "'1024' is not a replica ID: use a number from 1 to 1023",
-                "replace --replica 1 --with 1024 --peer " + peer(4));
+                "replace --replica 1 --with 1024 --peer " + peerAddress(4));
         assertUsageError("'256' is not a priority: use a number from 0 to 255", "priority --replica 1 --priority 256");
         assertUsageError("--rate must be positive", "scrub --rate 0");
         assertUsageError("--rate must be positive", "scrub --rate -1");
 
         // A learner, first running and then stopped.
-        start(4, addressesWithFourth());
-        String admin = fourthClient.withPort(fourthClient.port() + 2).toString();
+        start(4, addressesIncludingFourthReplica());
+        String admin = fourthReplicaClientAddress
+                .withPort(fourthReplicaClientAddress.port() + 2)
+                .toString();
         assertRejected(
                 admin
                         + " is the admin port of replica 4, but --peer requires the peer port. The default peer address would be "
-                        + peer(4),
+                        + peerAddress(4),
                 "add --replica 4 --peer " + admin);
         String otherAdmin =
                 requireNonNull(ports.addresses().get(second)).admin().toString();
         assertRejected(
                 "the server at " + otherAdmin + " is replica " + second
                         + ", not 4: specify the admin address of replica 4",
-                "add --replica 4 --peer " + peer(4) + " --admin " + otherAdmin);
+                "add --replica 4 --peer " + peerAddress(4) + " --admin " + otherAdmin);
         String closed = ports.namesrvAt(3).toString();
         assertRejected(
                 "cannot reach replica 4 at the admin address " + closed + ": the admin port " + closed
                         + " cannot be reached (connection refused); check that the broker is running",
-                "add --replica 4 --peer " + peer(4) + " --admin " + closed);
+                "add --replica 4 --peer " + peerAddress(4) + " --admin " + closed);
         assertThat(broker(leader).node().status().membership().orElseThrow().members())
                 .hasSize(3);
-        runOk("add --replica 4 --peer " + peer(4) + " --admin " + admin);
+        runOk("add --replica 4 --peer " + peerAddress(4) + " --admin " + admin);
         assertRejected(
                 "replica 4 is a learner, and a learner cannot be the leader: promote it first", "transfer --to 4");
         assertRejected(
-                "replica ID 4 is already used by a member at an address other than " + peer(second)
+                "replica ID 4 is already used by a member at an address other than " + peerAddress(second)
                         + ". Choose an ID that was never used, or remove replica " + third
                         + " with 'argosy raft remove'",
-                "replace --replica " + third + " --with 4 --peer " + peer(second));
+                "replace --replica " + third + " --with 4 --peer " + peerAddress(second));
         broker(4).close();
         brokers.remove(4);
         await().untilAsserted(() -> assertRejected(
@@ -184,7 +187,7 @@ final class RejectedChangesTest {
         assertRejected(
                 "id 4 belonged to a replica that was removed, and ids cannot be reused: configure the new replica"
                         + " with a new id",
-                "add --replica 4 --peer " + peer(4));
+                "add --replica 4 --peer " + peerAddress(4));
 
         // The wrong secret, and no name server.
         Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
@@ -216,7 +219,7 @@ final class RejectedChangesTest {
         inParallel(
                 () -> assertRejected(tooFew, "remove --replica " + second),
                 () -> assertRejected(tooFew, "remove --replica " + leader),
-                () -> assertThatThrownBy(() -> removeAskingAFollowerFirst(leader, second))
+                () -> assertThatThrownBy(() -> removeReplicaViaFollower(leader, second))
                         .isInstanceOf(CommandFailure.class)
                         .hasMessage(tooFew));
         assertThat(broker(leader).node().status().isLeader()).isTrue();
@@ -254,7 +257,7 @@ final class RejectedChangesTest {
                     () -> Run.of("produce t -e", endpoints(), "--timeout", "3s", "--count", "2"),
                     () -> run("remove --replica " + second + " --timeout 3s")));
             for (Run unsent : waited.subList(0, 2)) {
-                assertThat(unsent.code()).as(unsent.err()).isNotZero();
+                assertThat(unsent.exitCode()).as(unsent.err()).isNotZero();
                 unsent.assertErrContains("'argosy raft status'");
             }
             Run leaderless = waited.get(2);
@@ -286,7 +289,7 @@ final class RejectedChangesTest {
     }
 
     /** Acts like a command whose stale route names the follower as the leader. */
-    private void removeAskingAFollowerFirst(int leader, int follower) {
+    private void removeReplicaViaFollower(int leader, int follower) {
         try (AdminClient asking = Run.connectionOptions("--timeout 60s -e", endpoints(), "--secret-file=" + secret)
                 .admin()) {
             Group group = asking.groups().get(0);
@@ -316,19 +319,19 @@ final class RejectedChangesTest {
         return requireNonNull(brokers.get(id));
     }
 
-    private SortedMap<Integer, ReplicaAddresses> addressesWithFourth() {
+    private SortedMap<Integer, ReplicaAddresses> addressesIncludingFourthReplica() {
         SortedMap<Integer, ReplicaAddresses> all = new TreeMap<>(ports.addresses());
         all.put(
                 4,
                 new ReplicaAddresses(
-                        fourthClient,
-                        fourthClient.withPort(fourthClient.port() + 1),
-                        fourthClient.withPort(fourthClient.port() + 2)));
+                        fourthReplicaClientAddress,
+                        fourthReplicaClientAddress.withPort(fourthReplicaClientAddress.port() + 1),
+                        fourthReplicaClientAddress.withPort(fourthReplicaClientAddress.port() + 2)));
         return all;
     }
 
-    private String peer(int id) {
-        return requireNonNull(addressesWithFourth().get(id)).peer().toString();
+    private String peerAddress(int id) {
+        return requireNonNull(addressesIncludingFourthReplica().get(id)).peer().toString();
     }
 
     private String endpoints() {

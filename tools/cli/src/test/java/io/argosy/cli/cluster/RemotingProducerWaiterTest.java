@@ -20,7 +20,7 @@ final class RemotingProducerWaiterTest {
     private long nowSeconds;
 
     /** Returns a waiter for replica 1 and replica 2, one of which receives messages until the given time. */
-    private RemotingProducerWaiter withProducerAt(int replica, long untilSeconds) {
+    private RemotingProducerWaiter waiterWithProducerAt(int replica, long untilSeconds) {
         return new RemotingProducerWaiter(
                 () -> List.of(
                         status(3 - replica, RemotingProducers.newBuilder()),
@@ -52,29 +52,30 @@ final class RemotingProducerWaiterTest {
         "misses one refresh, 1, 61, 70"
     })
     void waitCoversTheProducersRouteRefresh(String producer, int replica, long untilSeconds, long expectedSeconds) {
-        assertThat(withProducerAt(replica, untilSeconds).await(1, ROUTE_REFRESH))
+        assertThat(waiterWithProducerAt(replica, untilSeconds).awaitProducersRerouted(1, ROUTE_REFRESH))
                 .isTrue();
         assertThat(nowSeconds).as(producer).isEqualTo(expectedSeconds);
     }
 
     @Test
     void producerThatKeepsSendingFailsTheDrainUnlessTheWaitIsSkipped() {
-        RemotingProducerWaiter waiter = withProducerAt(1, 3600);
+        RemotingProducerWaiter waiter = waiterWithProducerAt(1, 3600);
 
-        assertThat(waiter.await(1, Duration.ZERO)).isFalse();
-        assertThatThrownBy(() -> waiter.await(1, ROUTE_REFRESH)).hasMessageContaining("do not stop replica 1");
+        assertThat(waiter.awaitProducersRerouted(1, Duration.ZERO)).isFalse();
+        assertThatThrownBy(() -> waiter.awaitProducersRerouted(1, ROUTE_REFRESH))
+                .hasMessageContaining("do not stop replica 1");
         assertThat(nowSeconds).isEqualTo(70);
     }
 
     @Test
-    void waitIsSkippedWithoutProducersAndOnlyOlderBrokersCauseANote() {
+    void waitIsSkippedWithoutProducersAndWarnsOnlyAboutOlderBrokers() {
         var all = List.of(
                 status(1, RemotingProducers.newBuilder()),
                 DescribeReplicaResponse.newBuilder().setReplicaId(2).build());
         RemotingProducerWaiter waiter = new RemotingProducerWaiter(() -> all, this::advanceTime, notes::add);
 
-        assertThat(waiter.await(1, ROUTE_REFRESH)).isFalse();
-        assertThat(waiter.await(2, ROUTE_REFRESH)).isFalse();
+        assertThat(waiter.awaitProducersRerouted(1, ROUTE_REFRESH)).isFalse();
+        assertThat(waiter.awaitProducersRerouted(2, ROUTE_REFRESH)).isFalse();
 
         assertThat(nowSeconds).isZero();
         assertThat(notes).singleElement().asString().contains("replica 2 runs an older version");

@@ -59,7 +59,7 @@ final class ApplyCommandTest {
 
     private String[] applyArgs(String yaml, String... options) throws IOException {
         Path file = Files.writeString(dir.resolve("cluster.yaml"), yaml);
-        return Run.concat(Run.words("apply -f", file.toString()), options);
+        return Run.concat(Run.splitArgs("apply -f", file.toString()), options);
     }
 
     private Run apply(String yaml, String... options) throws IOException {
@@ -270,7 +270,7 @@ final class ApplyCommandTest {
             applyAs("tenant", "topics: [t-1, foreign]")
                     .assertErrContains("nothing was changed", "lacks the permission 'manage topic:foreign'");
 
-            Run stopped = Run.interleaved(
+            Run stopped = Run.runWithActionOnOutput(
                     "retention period of topic t-1",
                     () -> runCli("user alter tenant --topics 1"),
                     argsAs("tenant", file, "-o", "json"));

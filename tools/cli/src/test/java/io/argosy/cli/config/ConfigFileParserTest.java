@@ -94,7 +94,7 @@ final class ConfigFileParserTest {
     void namesThatLookLikeBooleansOrNumbersStayTextAndAreQuotedInAnExport() throws IOException {
         List<String> names = List.of("no", "on", "007", "1e3", "null", "0x1F", "2026-01-31", "1_000", "Y");
         List<String> expected = names.stream().map(name -> "topic " + name).toList();
-        ObjectNode export = JsonDocuments.object();
+        ObjectNode export = JsonDocuments.newObject();
         ObjectNode topics = export.putObject("topics");
         names.forEach(topics::putObject);
 

@@ -84,7 +84,7 @@ final class ConfigSchemaTest {
 
     @Test
     void renamedValueIsParsedUnderBothNamesAndExportedUnderTheOldName() {
-        ValueType<Integer> type = ValueType.choice(Map.of("continue", 1)).exportedAs("continue", "go-on");
+        ValueType<Integer> type = ValueType.choice(Map.of("continue", 1)).withLegacyExportName("continue", "go-on");
 
         assertThat(List.of("continue", "go-on"))
                 .map(word -> type.parser().apply(List.of(word)))

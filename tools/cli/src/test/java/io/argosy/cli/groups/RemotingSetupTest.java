@@ -31,7 +31,7 @@ final class RemotingSetupTest extends ClusterPerClass {
     private static final int QUERY_OFFSET_CODE = 14;
     private static final int COMMIT_OFFSET_CODE = 15;
     private static final int CREATE_TOPIC_CODE = 17;
-    private static final int EARLIEST_STORE_TIME = 32;
+    private static final int EARLIEST_STORE_TIME_CODE = 32;
     private static final int HEARTBEAT_CODE = 34;
     private static final int MEMBER_LIST_CODE = 38;
     private static final int GET_ROUTE_CODE = 105;
@@ -53,10 +53,10 @@ final class RemotingSetupTest extends ClusterPerClass {
                             () -> nameServer.call(GET_ROUTE_CODE, Map.of("topic", "TBW102"), ""),
                             any -> any.code() == 0);
             address = new ObjectMapper()
-                    .readTree(route.text())
+                    .readTree(route.bodyText())
                     .at("/brokerDatas/0/brokerAddrs/0")
                     .asText();
-            assertThat(route.text()).as("no producer may send to it").contains("\"writeQueueNums\":0");
+            assertThat(route.bodyText()).as("no producer may send to it").contains("\"writeQueueNums\":0");
         }
         RemotingSocket producer = connect();
         await().atMost(TIMEOUT).until(() -> createTopic(producer, "events", 1).code() == 0);
@@ -103,12 +103,13 @@ final class RemotingSetupTest extends ClusterPerClass {
                 .formatted(topic, type, filter, version);
     }
 
-    private static String tags(String topic, String filter) {
+    private static String tagSubscription(String topic, String filter) {
         return subscription(topic, "TAG", filter, 1);
     }
 
     /** @param mode more members of the heartbeat's JSON object, each with its comma */
-    private RemotingSocket consumer(String id, String group, String mode, String... subscriptions) throws IOException {
+    private RemotingSocket connectConsumer(String id, String group, String mode, String... subscriptions)
+            throws IOException {
         RemotingSocket client = connect();
         assertSucceeded(client.call(
                 HEARTBEAT_CODE,
@@ -118,7 +119,7 @@ final class RemotingSetupTest extends ClusterPerClass {
         return client;
     }
 
-    private static Map<String, String> queue(String group, String topic, String... more) {
+    private static Map<String, String> queueHeaderFields(String group, String topic, String... more) {
         Map<String, String> fields = new TreeMap<>(Map.of("consumerGroup", group, "topic", topic, "queueId", "0"));
         for (int i = 0; i < more.length; i += 2) {
             fields.put(more[i], more[i + 1]);
@@ -127,7 +128,7 @@ final class RemotingSetupTest extends ClusterPerClass {
     }
 
     private static Received pull(RemotingSocket client, String group, String topic, String... more) throws IOException {
-        Map<String, String> fields = queue(group, topic, more);
+        Map<String, String> fields = queueHeaderFields(group, topic, more);
         fields.put("queueOffset", "0");
         return client.call(PULL_CODE, fields, "");
     }
@@ -147,16 +148,18 @@ final class RemotingSetupTest extends ClusterPerClass {
 
     @Test
     void consumersWithDisjointTagsEachReadAllQueuesAndKeepTheirOwnOffset() throws Exception {
-        RemotingSocket bills = consumer("a", "disjoint", "", tags("events", "bill"));
-        RemotingSocket parcels = consumer("b", "disjoint", "", tags("events", "parcel"));
+        RemotingSocket bills = connectConsumer("a", "disjoint", "", tagSubscription("events", "bill"));
+        RemotingSocket parcels = connectConsumer("b", "disjoint", "", tagSubscription("events", "parcel"));
 
         assertThat(assertSucceeded(bills.call(MEMBER_LIST_CODE, Map.of("consumerGroup", "disjoint"), ""))
-                        .text())
+                        .bodyText())
                 .isEqualTo("{\"consumerIdList\":[\"a\"]}");
-        assertSucceeded(parcels.call(COMMIT_OFFSET_CODE, queue("disjoint", "events", "commitOffset", "1"), ""));
-        assertSucceeded(bills.call(COMMIT_OFFSET_CODE, queue("disjoint", "events", "commitOffset", "2"), ""));
+        assertSucceeded(
+                parcels.call(COMMIT_OFFSET_CODE, queueHeaderFields("disjoint", "events", "commitOffset", "1"), ""));
+        assertSucceeded(
+                bills.call(COMMIT_OFFSET_CODE, queueHeaderFields("disjoint", "events", "commitOffset", "2"), ""));
 
-        assertThat(assertSucceeded(bills.call(QUERY_OFFSET_CODE, queue("disjoint", "events"), ""))
+        assertThat(assertSucceeded(bills.call(QUERY_OFFSET_CODE, queueHeaderFields("disjoint", "events"), ""))
                         .field("offset"))
                 .isEqualTo("2");
         assertThat(run("group describe disjoint -o json").number("lag")).isEqualTo(1);
@@ -165,16 +168,16 @@ final class RemotingSetupTest extends ClusterPerClass {
 
     @Test
     void retryReachesOnlyTheConsumerOfItsTopic() throws Exception {
-        RemotingSocket events = consumer("a", "retrying", "", tags("events", "*"));
-        RemotingSocket refunds = consumer("b", "retrying", "", tags("refunds", "*"));
+        RemotingSocket events = connectConsumer("a", "retrying", "", tagSubscription("events", "*"));
+        RemotingSocket refunds = connectConsumer("b", "retrying", "", tagSubscription("refunds", "*"));
 
         send(events, "%RETRY%retrying", "RETRY_TOPIC\u0001events\u0002", "failed-event");
         send(refunds, "%RETRY%retrying", "RETRY_TOPIC\u0001refunds\u0002", "failed-refund");
 
-        assertThat(assertSucceeded(pull(events, "retrying", "%RETRY%retrying")).text())
+        assertThat(assertSucceeded(pull(events, "retrying", "%RETRY%retrying")).bodyText())
                 .contains("failed-event")
                 .doesNotContain("failed-refund");
-        assertThat(assertSucceeded(pull(refunds, "retrying", "%RETRY%retrying")).text())
+        assertThat(assertSucceeded(pull(refunds, "retrying", "%RETRY%retrying")).bodyText())
                 .contains("failed-refund")
                 .doesNotContain("failed-event");
     }
@@ -182,9 +185,14 @@ final class RemotingSetupTest extends ClusterPerClass {
     @Test
     void pendingRetriesCountForTheirConsumerGroup() throws Exception {
         String topic = "%RETRY%failing";
-        RemotingSocket client = consumer(
-                "a", "failing", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"), tags(topic, "*"));
-        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("failing", "events", "commitOffset", "2"), ""));
+        RemotingSocket client = connectConsumer(
+                "a",
+                "failing",
+                "\"consumeType\":\"CONSUME_PASSIVELY\",",
+                tagSubscription("events", "*"),
+                tagSubscription(topic, "*"));
+        assertSucceeded(
+                client.call(COMMIT_OFFSET_CODE, queueHeaderFields("failing", "events", "commitOffset", "2"), ""));
         send(client, topic, "DELAY\u000118\u0002KEYS\u0001order-7\u0002", "waiting");
         send(client, topic, "", "due");
         send(client, topic, "", "due");
@@ -193,7 +201,7 @@ final class RemotingSetupTest extends ClusterPerClass {
         run("group list").assertOutContains("RETRIES");
         run("timer list", topic, "-o", "json").assertOutContains("order-7");
 
-        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("failing", topic, "commitOffset", "1"), ""));
+        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queueHeaderFields("failing", topic, "commitOffset", "1"), ""));
 
         assertThat(run("group explain failing --for=1ms").out())
                 .contains("2 messages failed", "(1 due now)")
@@ -205,14 +213,16 @@ final class RemotingSetupTest extends ClusterPerClass {
     void backwardSeekOverridesTheStaleCommitOfARunningConsumer() throws Exception {
         runOk("group create replaying");
         runOk("group seek replaying events --to-offset 2");
-        RemotingSocket client =
-                consumer("a", "replaying", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"));
+        RemotingSocket client = connectConsumer(
+                "a", "replaying", "\"consumeType\":\"CONSUME_PASSIVELY\",", tagSubscription("events", "*"));
         runOk("group seek replaying events --to-offset 1");
 
-        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("replaying", "events", "commitOffset", "2"), ""));
-        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("replaying", "events", "commitOffset", "1"), ""));
+        assertSucceeded(
+                client.call(COMMIT_OFFSET_CODE, queueHeaderFields("replaying", "events", "commitOffset", "2"), ""));
+        assertSucceeded(
+                client.call(COMMIT_OFFSET_CODE, queueHeaderFields("replaying", "events", "commitOffset", "1"), ""));
 
-        assertThat(client.call(QUERY_OFFSET_CODE, queue("replaying", "events"), "")
+        assertThat(client.call(QUERY_OFFSET_CODE, queueHeaderFields("replaying", "events"), "")
                         .field("offset"))
                 .isEqualTo("1");
     }
@@ -224,8 +234,9 @@ final class RemotingSetupTest extends ClusterPerClass {
 
     @Test
     void overlappingSubscriptionsAreDiagnosed() throws Exception {
-        consumer("a", "overlapping", "", tags("events", "bill"));
-        consumer("b", "overlapping", "", tags("events", "bill || parcel"), tags("refunds", "*"));
+        connectConsumer("a", "overlapping", "", tagSubscription("events", "bill"));
+        connectConsumer(
+                "b", "overlapping", "", tagSubscription("events", "bill || parcel"), tagSubscription("refunds", "*"));
 
         assertDiagnosis(
                 "overlapping", "DIFFERENT_FILTERS", CliExitCodes.PARTIAL, "permanently skips", "a uses tags bill");
@@ -234,28 +245,28 @@ final class RemotingSetupTest extends ClusterPerClass {
 
     @Test
     void oneClientIdInTwoProcessesIsDiagnosed() throws Exception {
-        consumer("10.0.0.1@1", "twins", "", tags("events", "*"));
-        consumer("10.0.0.1@1", "twins", "", tags("events", "*"));
+        connectConsumer("10.0.0.1@1", "twins", "", tagSubscription("events", "*"));
+        connectConsumer("10.0.0.1@1", "twins", "", tagSubscription("events", "*"));
 
         assertDiagnosis("twins", "SAME_CLIENT_ID", CliExitCodes.PARTIAL, "the same client ID 10.0.0.1@1");
     }
 
     @Test
     void pullWithANewerTagFilterSkipsNothing() throws Exception {
-        RemotingSocket client = consumer("a", "widened", "", tags("events", "bill"));
+        RemotingSocket client = connectConsumer("a", "widened", "", tagSubscription("events", "bill"));
 
         assertThat(assertSucceeded(pull(client, "widened", "events", "subVersion", "1"))
-                        .text())
+                        .bodyText())
                 .doesNotContain("first-parcel");
         assertThat(assertSucceeded(pull(client, "widened", "events", "subVersion", "2"))
-                        .text())
+                        .bodyText())
                 .contains("first-parcel");
     }
 
     @Test
     void pullWithANewerSqlVersionWaitsUntilTheClientConfirmsItsFilter() throws Exception {
         String filter = "TAGS = 'bill'";
-        RemotingSocket client = consumer("a", "sql", "", subscription("events", "SQL92", filter, 1));
+        RemotingSocket client = connectConsumer("a", "sql", "", subscription("events", "SQL92", filter, 1));
         String info = "{\"mqTable\":{{\"queueId\":0}:{}},\"subscriptionSet\":[%s]}";
         String[] newer = {"expressionType", "SQL92", "subVersion", "2"};
 
@@ -266,8 +277,9 @@ final class RemotingSetupTest extends ClusterPerClass {
 
         client.respondTo(RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", filter, 2)));
         await().atMost(TIMEOUT)
-                .untilAsserted(() ->
-                        assertThat(pull(client, "sql", "events", newer).text()).contains("first-bill"));
+                .untilAsserted(
+                        () -> assertThat(pull(client, "sql", "events", newer).bodyText())
+                                .contains("first-bill"));
     }
 
     @Test
@@ -287,14 +299,14 @@ final class RemotingSetupTest extends ClusterPerClass {
     void broadcastingConsumersAreShownWithTheirSettings() throws Exception {
         String java = "\"messageModel\":\"BROADCASTING\",\"consumeFromWhere\":\"CONSUME_FROM_FIRST_OFFSET\",";
         String cpp = "\"messageModel\":0,\"consumeFromWhere\":4,\"consumeType\":1,";
-        consumer("a", "java-caches", java, tags("events", "red"));
-        consumer("a", "cpp-caches", cpp, tags("events", "red"));
+        connectConsumer("a", "java-caches", java, tagSubscription("events", "red"));
+        connectConsumer("a", "cpp-caches", cpp, tagSubscription("events", "red"));
 
         for (String group : List.of("java-caches", "cpp-caches")) {
             run("group describe", group).assertOutContains("broadcasting consumers");
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(callAsOperator(CONSUMER_CONNECTION_CODE, group)
-                                    .text())
+                                    .bodyText())
                             .contains("BROADCASTING", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_PASSIVELY", "\"red\""));
         }
         assertDiagnosis("java-caches", "KEEPS", CliExitCodes.OK, "java-caches");
@@ -302,16 +314,18 @@ final class RemotingSetupTest extends ClusterPerClass {
 
     @Test
     void adminToolsSeeInFlightMessagesAndExactStoreTimes() throws Exception {
-        RemotingSocket client = consumer("a", "working", "", tags("events", "*"));
+        RemotingSocket client = connectConsumer("a", "working", "", tagSubscription("events", "*"));
         assertSucceeded(pull(client, "working", "events"));
-        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("working", "events", "commitOffset", "1"), ""));
+        assertSucceeded(
+                client.call(COMMIT_OFFSET_CODE, queueHeaderFields("working", "events", "commitOffset", "1"), ""));
 
-        Map<String, String> earliest = assertSucceeded(client.call(EARLIEST_STORE_TIME, queue("working", "events"), ""))
+        Map<String, String> earliest = assertSucceeded(
+                        client.call(EARLIEST_STORE_TIME_CODE, queueHeaderFields("working", "events"), ""))
                 .fields();
 
         // The only consumed message is the earliest one.
         assertThat(assertSucceeded(callAsOperator(CONSUMER_PROGRESS_CODE, "working"))
-                        .text())
+                        .bodyText())
                 .contains("\"consumerOffset\":1,\"lastTimestamp\":" + earliest.get("timestamp") + ",\"pullOffset\":2");
     }
 
@@ -323,7 +337,7 @@ final class RemotingSetupTest extends ClusterPerClass {
             if (kind.page() == HealthIssueKind.ConsolePage.GROUPS || kind == HealthIssueKind.TOPIC_FULL) {
                 assertThat(help.contains(kind.name()))
                         .as(kind.name())
-                        .isEqualTo(kind.level() == HealthIssueKind.Severity.WRONG);
+                        .isEqualTo(kind.severity() == HealthIssueKind.Severity.WRONG);
             }
         }
     }
@@ -333,7 +347,7 @@ final class RemotingSetupTest extends ClusterPerClass {
         run("group create ignoring");
         assertThat(run("group describe ignoring").out()).contains("17 attempts").doesNotContain("do not apply");
 
-        consumer("a", "ignoring", "", tags("events", "*"));
+        connectConsumer("a", "ignoring", "", tagSubscription("events", "*"));
         run("group describe ignoring")
                 .assertOutContains("do not apply to remoting consumers: the default attempts", "the default delays");
         assertThat(run("group describe ignoring -o json").out()).doesNotContain("do not apply");

@@ -241,7 +241,8 @@ final class SettingsCommandsTest extends ClusterPerClass {
 
         // The command omits the notice if the broker takes more than two seconds to report the pause.
         Run paused = await().until(
-                        () -> run("consume held --group keepers --until-end"), run -> run.code() != CliExitCodes.OK);
+                        () -> run("consume held --group keepers --until-end"),
+                        run -> run.exitCode() != CliExitCodes.OK);
         runOk("group resume keepers");
         Run resumed = run("consume held --group keepers --until-end");
 
@@ -270,7 +271,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
                 .doesNotContain("FIFO");
         assertThat(run("group describe timely -o json").number("ackTimeoutMillis"))
                 .isEqualTo(300_000);
-        assertThat(run("group alter timely --ack-timeout 5s").code()).isNotZero();
+        assertThat(run("group alter timely --ack-timeout 5s").exitCode()).isNotZero();
         run("group alter timely --ack-timeout soon").assertErrContains("invalid --ack-timeout 'soon'");
         run("group alter timely --ack-timeout default").assertOutContains("acknowledgement timeout 15m");
     }
@@ -362,7 +363,7 @@ final class SettingsCommandsTest extends ClusterPerClass {
                     .assertFailed(CliExitCodes.REJECTED, "consumer group readers has connected consumers");
         }
 
-        await().until(() -> run("group delete readers --yes").code() == CliExitCodes.OK);
+        await().until(() -> run("group delete readers --yes").exitCode() == CliExitCodes.OK);
 
         assertThat(run("group list").out()).doesNotContain("readers");
         run("group delete readers --yes").assertErrContains("there is no consumer group readers");

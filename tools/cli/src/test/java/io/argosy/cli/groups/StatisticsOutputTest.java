@@ -46,14 +46,14 @@ final class StatisticsOutputTest extends ClusterPerClass {
         runOk("produce first -m x");
     }
 
-    private List<JsonNode> items(String line) throws IOException {
+    private List<JsonNode> runForJsonItems(String line) throws IOException {
         List<JsonNode> items = new ArrayList<>();
         run(line + " -o json").items().forEach(items::add);
         return items;
     }
 
     private JsonNode itemNamed(String name, String line) throws IOException {
-        return items(line).stream()
+        return runForJsonItems(line).stream()
                 .filter(item -> item.get("name").asText().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("no " + name));
@@ -79,7 +79,7 @@ final class StatisticsOutputTest extends ClusterPerClass {
         }
 
         await().atMost(TIMEOUT).untilAsserted(() -> {
-            JsonNode largest = items("topic list --sort stored").get(0);
+            JsonNode largest = runForJsonItems("topic list --sort stored").get(0);
             assertThat(largest.get("name").asText()).isEqualTo("scans");
             assertThat(largest.path("storedBytes").asLong()).isBetween(2_000_000L, 2_002_000L);
             assertThat(largest.path("unreadBytes")).isEqualTo(largest.path("storedBytes"));
@@ -203,7 +203,7 @@ final class StatisticsOutputTest extends ClusterPerClass {
         produce("many", 30);
 
         JsonNode many = itemNamed("many", "topic list");
-        List<JsonNode> sorted = items("topic list --sort written");
+        List<JsonNode> sorted = runForJsonItems("topic list --sort written");
 
         assertThat(many.get("messages").asLong()).isEqualTo(30);
         assertThat(many.get("written").asLong()).isEqualTo(30);
@@ -237,7 +237,7 @@ final class StatisticsOutputTest extends ClusterPerClass {
             consumer.receive(1, Duration.ofMinutes(5));
 
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(items("client list --group readers"))
+                    .untilAsserted(() -> assertThat(runForJsonItems("client list --group readers"))
                             .singleElement()
                             .satisfies(reader -> {
                                 assertThat(reader.get("connected").asBoolean()).isTrue();
@@ -251,7 +251,7 @@ final class StatisticsOutputTest extends ClusterPerClass {
         }
 
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> assertThat(items("client list --group readers"))
+                .untilAsserted(() -> assertThat(runForJsonItems("client list --group readers"))
                         .singleElement()
                         .satisfies(reader -> {
                             assertThat(reader.get("connected").asBoolean()).isFalse();

@@ -10,8 +10,8 @@ final class BulkMessageSenderTest {
 
     @Test
     void consecutiveLineNumbersAreMergedIntoRanges() {
-        assertThat(BulkMessageSender.ranges(new TreeSet<>(List.of(1L, 3L, 4L, 5L, 9L, 10L))))
+        assertThat(BulkMessageSender.toLineRanges(new TreeSet<>(List.of(1L, 3L, 4L, 5L, 9L, 10L))))
                 .containsExactly("1", "3-5", "9-10");
-        assertThat(BulkMessageSender.ranges(new TreeSet<>())).isEmpty();
+        assertThat(BulkMessageSender.toLineRanges(new TreeSet<>())).isEmpty();
     }
 }

@@ -29,13 +29,13 @@ final class CsvInputTest {
         InputLineReader lines =
                 InputLineReader.of(new ByteArrayInputStream(file), "test", InputLineReader.LINE_BYTES_MAX);
         LineToMessageParser format = how.contains("=")
-                ? CsvColumnMapping.find(lines, CsvColumnMapping.parseMapping(how))
+                ? CsvColumnMapping.detectFromHeaderRow(lines, CsvColumnMapping.parseMapping(how))
                 : LineToMessageParser.of(how);
         BulkMessageSender.BodySource rows = format.openSource(lines, skipLines);
         List<String> read = new ArrayList<>();
         for (Optional<Line> row = rows.next(); row.isPresent(); row = rows.next()) {
             try {
-                Message message = format.read("t", row.get().bytes()).build();
+                Message message = format.parseLine("t", row.get().bytes()).build();
                 read.add(String.join(" ", message.keys()) + "|" + UTF_8.decode(message.body())
                         + (format.hasExtraCells(row.get().bytes()) ? " (several)" : ""));
             } catch (CommandFailure e) {

@@ -18,7 +18,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LineToMessageParserTest {
 
     private static Message read(String format, String line) {
-        return LineToMessageParser.of(format).read("t", line.getBytes(UTF_8)).build();
+        return LineToMessageParser.of(format)
+                .parseLine("t", line.getBytes(UTF_8))
+                .build();
     }
 
     private static String body(Message message) {

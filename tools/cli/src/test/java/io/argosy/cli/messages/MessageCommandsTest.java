@@ -65,13 +65,13 @@ final class MessageCommandsTest extends ClusterPerClass {
         assertThat(seen).hasSize(5);
         assertThat(rest.lines()).hasSize(95);
         seen.replaceAll(line -> line.substring(line.indexOf("  ") + 2));
-        rest.out().lines().forEach(line -> seen.add(json(line).get("body").asText()));
+        rest.out().lines().forEach(line -> seen.add(parseJson(line).get("body").asText()));
         assertThat(seen).containsExactlyInAnyOrderElementsOf(lines(100));
     }
 
     @Test
     void produceSendsOrderedAndDelayedMessages() {
-        await().until(() -> run("topic create steps --type fifo").code() == 0);
+        await().until(() -> run("topic create steps --type fifo").exitCode() == 0);
 
         Run step = run("produce steps -m paid --message-group order-7");
         Run later = run("produce reminders -m x --after 10m -o json");
@@ -79,7 +79,7 @@ final class MessageCommandsTest extends ClusterPerClass {
 
         step.assertOutContains("queue of its message group at offset 0");
         later.assertSucceeded();
-        String handle = json(later.out()).get("recallHandle").asText();
+        String handle = parseJson(later.out()).get("recallHandle").asText();
         runOk("timer recall", handle);
         wrong.assertFailed(CliExitCodes.USAGE, "invalid --at tomorrow");
     }
@@ -101,8 +101,9 @@ final class MessageCommandsTest extends ClusterPerClass {
     void copiedMessagesKeepAllAttributes() throws IOException {
         Path lines = Files.writeString(directory.resolve("orders.csv"), "id,what\no-1,two words\nbroken\no-2,x, y\n");
         Run read = run("produce orders-a -f", lines.toString(), "--skip-lines", "1", "--format", "%k,%v", "-t", "new");
-        Run copied =
-                run("produce orders-b --format json -f", file(export("orders-a").out()));
+        Run copied = run(
+                "produce orders-b --format json -f",
+                writeFile(export("orders-a").out()));
 
         read.assertFailed(
                 CliExitCodes.PARTIAL, "1 of 3 messages failed, the first at line 3: the line has no ',' after its key");
@@ -119,7 +120,7 @@ final class MessageCommandsTest extends ClusterPerClass {
         String file = "@" + Files.writeString(directory.resolve("arguments"), "--until-end");
 
         runOk("produce mentions -m", "@@all ${user.name}", "--key", "@@k");
-        runOk("produce mentions -m", file, "@" + file("--queue=0"));
+        runOk("produce mentions -m", file, "@" + writeFile("--queue=0"));
 
         assertThat(messages(runOk("consume mentions", file, "-o", "jsonl")))
                 .extracting(message ->
@@ -132,9 +133,9 @@ final class MessageCommandsTest extends ClusterPerClass {
         List<String> bodies =
                 lines(40).stream().map(line -> line + " ".repeat(30_000)).toList();
         runOk("topic create ledger-copy --queues 4");
-        runOk("produce ledger --partition-key account-7 -f", file(String.join("\n", bodies)));
+        runOk("produce ledger --partition-key account-7 -f", writeFile(String.join("\n", bodies)));
 
-        runOk("produce ledger-copy --format json -f", file(export("ledger").out()));
+        runOk("produce ledger-copy --format json -f", writeFile(export("ledger").out()));
 
         List<JsonNode> copies = messages(export("ledger-copy"));
         assertThat(copies.stream().map(copy -> copy.get("queueId")).distinct()).hasSize(1);
@@ -146,11 +147,11 @@ final class MessageCommandsTest extends ClusterPerClass {
         createDeadLetters("returns", 1);
 
         Run shown = runOk("dlq show returns -o jsonl");
-        Run sent = runOk("produce returns-copy --format json -f", file(shown.out()));
+        Run sent = runOk("produce returns-copy --format json -f", writeFile(shown.out()));
 
         assertThat(shown.err() + sent.err()).isEqualToIgnoringNewLines("argosy: created topic returns-copy");
         for (Run exported : List.of(shown, export("returns-copy"))) {
-            runOk("produce returns-raw -f", file(exported.out())).assertErrContains("use --format json");
+            runOk("produce returns-raw -f", writeFile(exported.out())).assertErrContains("use --format json");
         }
         export("returns-copy")
                 .assertOutContains("\"keys\":[\"k\"]", "\"tag\":\"t\"", "\"p\":\"a=b\"", "\"body\":\"x\"");
@@ -176,7 +177,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     @Test
     void roundTripOfABinaryBodyNeedsJsonAndTextOutputWarns() throws IOException {
         String body = "\"bodyBase64\":\"/woNAA==\"";
-        runOk("produce binary --format json -f", file("{" + body + "}\n{" + body + "}"));
+        runOk("produce binary --format json -f", writeFile("{" + body + "}\n{" + body + "}"));
 
         Run json = export("binary");
 
@@ -202,15 +203,15 @@ final class MessageCommandsTest extends ClusterPerClass {
 
     @Test
     void roundTripWarnsIfACarriageReturnSplitsALine() throws IOException {
-        runOk("produce segments -f", file("a\r\nb\rc\n")).assertErrContains("line 2 ends with a carriage return");
-        assertThat(runOk("produce segments -f", file("a\rb\r")).err()).doesNotContain("carriage");
+        runOk("produce segments -f", writeFile("a\r\nb\rc\n")).assertErrContains("line 2 ends with a carriage return");
+        assertThat(runOk("produce segments -f", writeFile("a\rb\r")).err()).doesNotContain("carriage");
     }
 
     @Test
     void roundTripWarnsAboutJsonFieldsThatAreNotImported() throws IOException {
         String line = "{\"body\":\"a\",\"key\":\"k\",\"headers\":{\"h\":\"v\"}}";
 
-        runOk("produce foreign --format json -f", file(line)).assertErrContains("not imported: headers, key.");
+        runOk("produce foreign --format json -f", writeFile(line)).assertErrContains("not imported: headers, key.");
     }
 
     @Test
@@ -257,10 +258,10 @@ final class MessageCommandsTest extends ClusterPerClass {
     }
 
     private static List<JsonNode> messages(Run export) {
-        return export.out().lines().map(MessageCommandsTest::json).toList();
+        return export.out().lines().map(MessageCommandsTest::parseJson).toList();
     }
 
-    private String file(String content) throws IOException {
+    private String writeFile(String content) throws IOException {
         return Files.writeString(Files.createTempFile(directory, "input", null), content)
                 .toString();
     }
@@ -323,7 +324,7 @@ final class MessageCommandsTest extends ClusterPerClass {
     @Test
     void queryByKeyAloneFindsTheMessageAndItsFailureReason() throws IOException {
         await().atMost(Duration.ofSeconds(90))
-                .until(() -> run("raft features --raise").code() == 0);
+                .until(() -> run("raft features --raise").exitCode() == 0);
         runOk("group create packers --attempts 1");
         runOk("produce sales -m sold -k order-378");
         runOk("consume sales -g books -n 1");
@@ -425,7 +426,7 @@ final class MessageCommandsTest extends ClusterPerClass {
         Run again = run("topic create twice --queues 5 --if-not-exists -o json");
 
         again.assertSucceeded();
-        assertThat(json(again.out()).findValue("queues").asInt()).isEqualTo(3);
+        assertThat(parseJson(again.out()).findValue("queues").asInt()).isEqualTo(3);
     }
 
     @Test
@@ -447,7 +448,7 @@ final class MessageCommandsTest extends ClusterPerClass {
                     .build());
         }
 
-        assertThat(reading.join().code()).isZero();
+        assertThat(reading.join().exitCode()).isZero();
         assertThat(shown.toString().lines()).containsExactly("0/0  before", "1/0  after");
     }
 
@@ -547,7 +548,7 @@ final class MessageCommandsTest extends ClusterPerClass {
         return IntStream.rangeClosed(1, count).mapToObj(i -> "job " + i).toList();
     }
 
-    private static JsonNode json(String line) {
+    private static JsonNode parseJson(String line) {
         try {
             return new ObjectMapper().readTree(line);
         } catch (IOException e) {

@@ -137,13 +137,14 @@ final class MessageDeliveryOutcomeOutputTest {
         ExplainMessageResponse.Builder young = old.clone();
         young.getEventsBuilder(0).setMillis(Instant.now().toEpochMilli());
 
-        assertThat(new ExplainMessage.Result("g1", old.build()).isParked()).isTrue();
+        assertThat(new ExplainMessage.Result("g1", old.build()).isParkedTransaction())
+                .isTrue();
         assertThat(List.of(
                         young,
                         old.clone().setPartial(true),
                         old.clone().addEvents(event("", "WITHDRAWN")),
                         old.clone().addEvents(event("", "COMMITTED"))))
-                .noneMatch(history -> new ExplainMessage.Result("g1", history.build()).isParked());
+                .noneMatch(history -> new ExplainMessage.Result("g1", history.build()).isParkedTransaction());
     }
 
     private static DisplayMessage displayMessage(FoundMessage.Builder found) {
@@ -151,6 +152,6 @@ final class MessageDeliveryOutcomeOutputTest {
     }
 
     private static String summaryOf(FoundMessage.Builder found) {
-        return new MessageWithOutcomes(displayMessage(found), Optional.of(List.of())).summary();
+        return new MessageWithOutcomes(displayMessage(found), Optional.of(List.of())).outcomeSummary();
     }
 }

@@ -17,19 +17,20 @@ class MessageFinderTest {
     void idIsFirstSearchedExactlyAsTyped() {
         String ofRust = "01AABBCCDDEEFF00010b3cd0e20000abcd";
 
-        assertThat(MessageFinder.ids(" " + ofRust + "\n"))
+        assertThat(MessageFinder.idSpellings(" " + ofRust + "\n"))
                 .containsExactly(ofRust, "01AABBCCDDEEFF00010B3CD0E20000ABCD");
-        assertThat(MessageFinder.ids("01AABBCCDDEEFF00010B3CD0E20000ABCD")).hasSize(1);
-        assertThat(MessageFinder.ids("order-7")).containsExactly("order-7");
+        assertThat(MessageFinder.idSpellings("01AABBCCDDEEFF00010B3CD0E20000ABCD"))
+                .hasSize(1);
+        assertThat(MessageFinder.idSpellings("order-7")).containsExactly("order-7");
     }
 
     /** Outcomes are also missing if the user has no permission on the consumer group that read the message. */
     @Test
-    void messageWithoutOutcomesIsNotShownAsUnread() {
+    void messageWithoutDeliveryOutcomesIsNotShownAsUnread() {
         DisplayMessage found = DisplayMessage.of(
                 FoundMessage.newBuilder().setTopic("orders").setOffset(7).build(), "g1");
 
-        assertThat(new MessageWithOutcomes(found, Optional.of(List.of())).summary())
+        assertThat(new MessageWithOutcomes(found, Optional.of(List.of())).outcomeSummary())
                 .isEqualTo("not read by any consumer group that you may describe");
     }
 }

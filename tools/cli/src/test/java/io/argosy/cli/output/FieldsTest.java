@@ -28,7 +28,7 @@ final class FieldsTest {
         assertThat(fields.json("ab"))
                 .hasToString(
                         "{\"length\":2,\"letters\":[\"x\",\"ab\"],\"word\":\"ab\",\"since\":\"1970-01-01T00:00:02Z\"}");
-        assertThat(fields.array(List.of("ab")).get(0)).isEqualTo(fields.json("ab"));
+        assertThat(fields.toJsonArray(List.of("ab")).get(0)).isEqualTo(fields.json("ab"));
     }
 
     @Test

@@ -93,10 +93,10 @@ final class TerminalTableTest {
     /** Returns a value of realistic length. */
     private static String cell(Heading heading) {
         String title = heading.title();
-        if (heading.layout().handle()) {
+        if (heading.layout().overflowsToOwnLine()) {
             return HANDLE;
         }
-        if (heading.layout().text()) {
+        if (heading.layout().wrappable()) {
             return "some words of a long text, more of them than a line of a terminal has room for, and one more";
         }
         if (NUMERIC_COLUMNS.contains(title)) {
@@ -133,7 +133,7 @@ final class TerminalTableTest {
             for (int i = 0; i < row.size(); i++) {
                 Heading heading = layout.get(i);
                 String cell = row.get(i);
-                if (!heading.layout().text() && heading.layout().dropOrder() == 0) {
+                if (!heading.layout().wrappable() && heading.layout().dropOrder() == 0) {
                     assertThat(lines)
                             .as(entry.getKey() + ", " + heading.title())
                             .anyMatch(line -> line.contains(cell));

@@ -64,7 +64,7 @@ final class ProfilesTest {
 
         assertThat(options())
                 .isEqualTo(Map.of("endpoints", "[::1]:1,b:2", "secret-file", secret.toString(), "tls", "true"));
-        assertThat(file("prod")).content(UTF_8).doesNotContain("the-secret-itself");
+        assertThat(profileFile("prod")).content(UTF_8).doesNotContain("the-secret-itself");
         assertThat(run("profile list").out()).containsPattern("prod +yes +saved");
         run("profile create prod -e c:3").assertErrContains("exists");
 
@@ -87,7 +87,7 @@ final class ProfilesTest {
         run("profile alter prod --tls-ca", ca).assertErrContains("removed --tls-insecure");
         run("profile alter prod --tls-ca", home + "/authority.key").assertErrContains("there is no certificate in");
         run("profile alter prod --user bob").assertErrContains("must be used together");
-        assertThat(run("profile alter typo --tls").code()).isNotZero();
+        assertThat(run("profile alter typo --tls").exitCode()).isNotZero();
 
         assertThat(options("--profile", "prod"))
                 .isEqualTo(Map.of("endpoints", "prod:1", "secret-file", secret, "tls-ca", ca));
@@ -181,14 +181,15 @@ final class ProfilesTest {
                 "\uFEFF# ours\r\nendpoints:\r\n  - a:1\r\n  - b:2\r\nsecret-file: ~/s \r\ntls-ca: ca.pem\r\nuser:\r\n";
 
         for (Charset charset : List.of(UTF_8, UTF_16LE)) {
-            Files.writeString(file("prod"), text, charset);
-            Files.writeString(file("prod").resolveSibling("chosen"), "\uFEFFprod\r\n", charset);
+            Files.writeString(profileFile("prod"), text, charset);
+            Files.writeString(profileFile("prod").resolveSibling("chosen"), "\uFEFFprod\r\n", charset);
 
             assertThat(options())
                     .isEqualTo(Map.of(
                             "endpoints", "a:1,b:2",
                             "secret-file", home.resolve("s").toString(),
-                            "tls-ca", file("prod").resolveSibling("ca.pem").toString()));
+                            "tls-ca",
+                                    profileFile("prod").resolveSibling("ca.pem").toString()));
         }
     }
 
@@ -200,12 +201,12 @@ final class ProfilesTest {
             save("prod", text);
             Run shown = run("profile show");
 
-            assertThat(shown.code()).as(text).isEqualTo(2);
-            assertThat(shown.err()).contains(file("prod").toString()).doesNotContain("hush");
+            assertThat(shown.exitCode()).as(text).isEqualTo(2);
+            assertThat(shown.err()).contains(profileFile("prod").toString()).doesNotContain("hush");
             run("profile list").assertOutContains("not valid");
             assertThat(options("-e", "other:1")).containsEntry("endpoints", "other:1");
         }
-        Files.delete(file("prod"));
+        Files.delete(profileFile("prod"));
         run("profile show").assertErrContains("there is no profile 'prod'");
         run("profile use none");
         assertThat(endpoints()).isEqualTo(DEFAULT_ENDPOINT);
@@ -216,7 +217,7 @@ final class ProfilesTest {
         for (String words : List.of("../up", "none", "a -e a:b", "a --secret-file hush", "a --user anna")) {
             Run made = run("profile create " + words);
 
-            assertThat(made.code()).as(words).isEqualTo(2);
+            assertThat(made.exitCode()).as(words).isEqualTo(2);
             assertThat(made.err()).doesNotContain("hush");
         }
         assertThat(home).isEmptyDirectory();
@@ -228,7 +229,7 @@ final class ProfilesTest {
         assertThat(profiles().file("a")).isEqualTo(home.resolve("xdg/argosy/a.yaml"));
 
         environment.put("XDG_CONFIG_HOME", "xdg");
-        assertThat(profiles().file("a")).isEqualTo(file("a"));
+        assertThat(profiles().file("a")).isEqualTo(profileFile("a"));
         assertThat(ProfileStore.of(Map.of(), "?")).isEmpty();
     }
 
@@ -307,7 +308,7 @@ final class ProfilesTest {
 
         assertThat(endpoints()).isEqualTo("b:1");
         assertThat(start("dev", "c:1", true)).isEqualTo("dev-2");
-        assertThat(file("dev")).hasContent("endpoints: mine:1\n");
+        assertThat(profileFile("dev")).hasContent("endpoints: mine:1\n");
     }
 
     /** Registers a local cluster as {@code cluster.sh} does. Its process only has the arguments of a server. */
@@ -322,13 +323,13 @@ final class ProfilesTest {
         return profiles().saveLocalCluster(profile, () -> defaultIsTaken);
     }
 
-    private Path file(String name) {
+    private Path profileFile(String name) {
         return home.resolve(".config/argosy/" + name + ".yaml");
     }
 
     private void save(String name, String text) throws IOException {
         Files.createDirectories(home.resolve(".config/argosy"));
-        Files.writeString(file(name), text);
+        Files.writeString(profileFile(name), text);
     }
 
     private void saveAndSelect(String name, String text) throws IOException {
@@ -344,7 +345,7 @@ final class ProfilesTest {
     private Map<String, String> options(String... words) throws IOException {
         Map<String, String> options = new HashMap<>();
         for (JsonNode item :
-                run(Run.concat(Run.words("profile show -o json"), words)).items()) {
+                run(Run.concat(Run.splitArgs("profile show -o json"), words)).items()) {
             options.put(item.get("option").asText(), item.get("value").asText());
         }
         return options;
@@ -359,7 +360,7 @@ final class ProfilesTest {
     }
 
     private Run run(String... args) {
-        String[] words = Run.words(args);
+        String[] words = Run.splitArgs(args);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         int code = ArgosyMain.commandLineFor(words, cliEnvironment())

@@ -15,17 +15,17 @@ final class DevClusterCommandTest {
     void restoreToOptionAcceptsConfigFileTimeFormatsAndRelativeTimes() {
         Instant before = Instant.now();
 
-        assertThat(DevClusterCommand.restoreTime("2026-12-25 16:05 Asia/Shanghai"))
+        assertThat(DevClusterCommand.parseRestoreTime("2026-12-25 16:05 Asia/Shanghai"))
                 .isEqualTo("2026-12-25T08:05:00Z");
-        assertThat(DevClusterCommand.restoreTime("10m").plusSeconds(600)).isAfterOrEqualTo(before);
-        assertThatThrownBy(() -> DevClusterCommand.restoreTime("2026-10-25 02:30 Europe/Berlin"))
+        assertThat(DevClusterCommand.parseRestoreTime("10m").plusSeconds(600)).isAfterOrEqualTo(before);
+        assertThatThrownBy(() -> DevClusterCommand.parseRestoreTime("2026-10-25 02:30 Europe/Berlin"))
                 .hasMessageContainingAll("--restore-to", "ambiguous");
     }
 
     @Test
-    void exportLineIsQuotedForTheShell() throws Exception {
+    void environmentExportLineIsQuotedForTheShell() throws Exception {
         String file = "/else where/it's $HOME/cluster.secret";
-        String script = DevClusterCommand.exportLine("[::1]:8081", Path.of(file))
+        String script = DevClusterCommand.shellExportLine("[::1]:8081", Path.of(file))
                 + "; printenv ARGOSY_ENDPOINTS; printenv ARGOSY_SECRET_FILE";
 
         Process shell =

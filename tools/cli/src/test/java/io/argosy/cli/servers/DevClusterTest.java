@@ -220,7 +220,7 @@ final class DevClusterTest extends ClusterPerClass {
         for (String bad : List.of("--queues=65537", "--retention=1s", "--retention=4000d", "--queues=-1")) {
             Run run = run("topic create limits", bad);
 
-            assertThat(run.code()).as(bad).isIn(CliExitCodes.REJECTED, CliExitCodes.USAGE);
+            assertThat(run.exitCode()).as(bad).isIn(CliExitCodes.REJECTED, CliExitCodes.USAGE);
         }
         runOk("topic create limits --retention 1m");
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs {@code argosy doctor} on directories that simulate a machine. It connects to none of the addresses. */
 final class DoctorTest {
 
-    private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
+    private static final String HUGE_PAGES_FILE = "sys/kernel/mm/transparent_hugepage/enabled";
     private static final String LOCAL_ADDRESSES =
             "{client: '127.0.0.1:10911', peer: '127.0.0.1:10912', admin: '127.0.0.1:10913'}";
 
@@ -36,18 +36,18 @@ final class DoctorTest {
         writeSystemFile("proc/sys/net/core/somaxconn", "4096");
         writeSystemFile("proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t4194304");
         writeSystemFile("proc/meminfo", "MemTotal:  8388608 kB\nSwapTotal:  1024 kB");
-        writeSystemFile("proc/self/limits", limits("unlimited", "65536"));
+        writeSystemFile("proc/self/limits", processLimitsText("unlimited", "65536"));
         writeSystemFile("proc/self/mountinfo", "20 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw");
         writeSystemFile("proc/1/comm", "systemd");
         writeSystemFile("proc/40/comm", "chronyd");
         writeSystemFile("run/systemd/system/.there", "");
-        writeSystemFile(HUGE_PAGES, "always [madvise] never");
+        writeSystemFile(HUGE_PAGES_FILE, "always [madvise] never");
         writeSystemFile("sys/dev/block/8:1/queue/scheduler", "[none] mq-deadline");
         Run.of("cluster secret --new", directory.resolve("secret").toString());
-        configure("");
+        writeConfig("");
     }
 
-    private static String limits(String threads, String files) {
+    private static String processLimitsText(String threads, String files) {
         return "Limit  Soft Limit  Hard Limit  Units\nMax processes  " + threads + "  unlimited  processes\n"
                 + "Max open files  " + files + "  " + files + "  files";
     }
@@ -58,11 +58,11 @@ final class DoctorTest {
         Files.writeString(path, text + "\n");
     }
 
-    private void configure(String more) throws IOException {
-        configure("1: " + LOCAL_ADDRESSES, more);
+    private void writeConfig(String more) throws IOException {
+        writeConfig("1: " + LOCAL_ADDRESSES, more);
     }
 
-    private void configure(String replicas, String more) throws IOException {
+    private void writeConfig(String replicas, String more) throws IOException {
         Files.writeString(
                 config(),
                 "replica: 1\nreplicas: {" + replicas + "}\ndataFolder: " + directory.resolve("data") + "\nsecretFile: "
@@ -75,7 +75,7 @@ final class DoctorTest {
     }
 
     /** Returns "found: why: fix" for each check with this result. Omits the host's free disk space unless it fails. */
-    private Map<String, String> checks(String result) throws IOException {
+    private Map<String, String> checksWithResult(String result) throws IOException {
         Map<String, String> checks = new TreeMap<>();
         for (JsonNode check : runDoctor("json").json().get("checks")) {
             if (check.get("result").asText().equals(result)) {
@@ -97,8 +97,8 @@ final class DoctorTest {
 
         run.assertSucceeded();
         assertThat(run.out()).endsWith("no problem" + System.lineSeparator());
-        assertThat(checks("advice")).isEmpty();
-        assertThat(checks("unknown")).containsOnlyKeys("swap in use", "fsync");
+        assertThat(checksWithResult("advice")).isEmpty();
+        assertThat(checksWithResult("unknown")).containsOnlyKeys("swap in use", "fsync");
         assertThat(directory.resolve("data")).doesNotExist();
     }
 
@@ -109,16 +109,16 @@ final class DoctorTest {
         writeSystemFile("proc/sys/vm/swappiness", "60");
         writeSystemFile("proc/sys/net/core/somaxconn", "128");
         writeSystemFile("proc/sys/net/ipv4/tcp_wmem", "4096\t16384\t65536");
-        writeSystemFile("proc/self/limits", limits("512", "1024"));
+        writeSystemFile("proc/self/limits", processLimitsText("512", "1024"));
         writeSystemFile("proc/40/comm", "cron");
-        writeSystemFile(HUGE_PAGES, "[always] madvise never");
+        writeSystemFile(HUGE_PAGES_FILE, "[always] madvise never");
         writeSystemFile("sys/dev/block/8:1/queue/scheduler", "mq-deadline [bfq] none");
 
         Run run = runDoctor("table");
 
         run.assertExitCode(CliExitCodes.PARTIAL);
-        assertThat(checks("problem")).containsOnlyKeys("vm.max_map_count", "open files", "threads");
-        assertThat(checks("advice"))
+        assertThat(checksWithResult("problem")).containsOnlyKeys("vm.max_map_count", "open files", "threads");
+        assertThat(checksWithResult("advice"))
                 .containsOnlyKeys(
                         "vm.overcommit_memory",
                         "vm.swappiness",
@@ -138,7 +138,7 @@ final class DoctorTest {
                         "LimitNOFILE=65536",
                         "LimitNPROC=4096",
                         "sudo timedatectl set-ntp true",
-                        "echo madvise | sudo tee /" + HUGE_PAGES,
+                        "echo madvise | sudo tee /" + HUGE_PAGES_FILE,
                         "echo mq-deadline | sudo tee /sys/dev/block/8:1/queue/scheduler",
                         "3 problems");
     }
@@ -147,7 +147,7 @@ final class DoctorTest {
     void adviceLeavesTheExitCodeAtZero() throws IOException {
         writeSystemFile("proc/sys/vm/swappiness", "60");
 
-        assertThat(checks("advice")).containsOnlyKeys("vm.swappiness");
+        assertThat(checksWithResult("advice")).containsOnlyKeys("vm.swappiness");
         runDoctor("json").assertSucceeded();
     }
 
@@ -159,52 +159,53 @@ final class DoctorTest {
                 "21 20 0:5 / " + point + " rw - tmpfs tmpfs rw\n20 1 8:1 / / rw - ext4 /dev/sda1 rw\n22 20 8:2 / "
                         + point + "-beside rw - xfs /dev/sda2 rw");
 
-        assertThat(checks("problem").get("file system")).startsWith("tmpfs at " + directory.resolve("data"));
+        assertThat(checksWithResult("problem").get("file system")).startsWith("tmpfs at " + directory.resolve("data"));
         runDoctor("table").assertExitCode(5);
     }
 
     @Test
     void logLimitAboveTheDiskSizeIsAProblem() throws IOException {
-        configure("raft: {maxBytes: 1024TiB}");
+        writeConfig("raft: {maxBytes: 1024TiB}");
 
-        assertThat(checks("problem").get("free disk")).contains("lower raft.maxBytes");
+        assertThat(checksWithResult("problem").get("free disk")).contains("lower raft.maxBytes");
     }
 
     @Test
     void runningBrokerIsCheckedAgainstItsOwnLimitsAndItsContainer() throws IOException {
         String command = "java -Xmx768m -Xmx3g io.argosy.cli.ArgosyMain broker --config ";
         writeSystemFile("proc/77/cmdline", command.replace(' ', '\0') + config() + "\0");
-        writeSystemFile("proc/77/limits", limits("unlimited", "4096"));
+        writeSystemFile("proc/77/limits", processLimitsText("unlimited", "4096"));
         writeSystemFile("proc/77/status", "Name: java\nVmSwap:  2048 kB");
         writeSystemFile("proc/77/cgroup", "0::/services/argosy");
-        assertThat(checks("problem")).containsOnlyKeys("open files");
+        assertThat(checksWithResult("problem")).containsOnlyKeys("open files");
 
         writeSystemFile("sys/fs/cgroup/services/memory.max", Long.toString(4L << 30));
 
-        assertThat(checks("problem").get("heap")).startsWith("3GiB");
-        assertThat(checks("advice").get("swap in use")).startsWith("2MiB");
+        assertThat(checksWithResult("problem").get("heap")).startsWith("3GiB");
+        assertThat(checksWithResult("advice").get("swap in use")).startsWith("2MiB");
     }
 
     @Test
     void addressesThatOthersCannotReachAreProblems() throws IOException {
-        configure("client: {host: 0.0.0.0}");
-        assertThat(checks("problem").get("client address")).contains("sent to their own loopback address");
+        writeConfig("client: {host: 0.0.0.0}");
+        assertThat(checksWithResult("problem").get("client address")).contains("sent to their own loopback address");
 
-        configure("advertisedClientAddress: 0.0.0.0:10911");
-        assertThat(checks("problem").get("client address")).contains("which is a wildcard address");
+        writeConfig("advertisedClientAddress: 0.0.0.0:10911");
+        assertThat(checksWithResult("problem").get("client address")).contains("which is a wildcard address");
 
-        configure("advertisedClientAddress: 203.0.113.7:10911");
-        assertThat(checks("problem").get("client address")).contains("does not listen", "client.host: 0.0.0.0");
+        writeConfig("advertisedClientAddress: 203.0.113.7:10911");
+        assertThat(checksWithResult("problem").get("client address"))
+                .contains("does not listen", "client.host: 0.0.0.0");
 
-        configure("admin: {host: 203.0.113.7}");
-        assertThat(checks("problem").get("admin address")).contains("has no address 203.0.113.7");
+        writeConfig("admin: {host: 203.0.113.7}");
+        assertThat(checksWithResult("problem").get("admin address")).contains("has no address 203.0.113.7");
 
-        configure("1: " + LOCAL_ADDRESSES + ", 2: " + LOCAL_ADDRESSES.replace("127.0.0.1", "203.0.113.8"), "");
-        assertThat(checks("problem")).containsOnlyKeys("client address", "peer address", "admin address");
+        writeConfig("1: " + LOCAL_ADDRESSES + ", 2: " + LOCAL_ADDRESSES.replace("127.0.0.1", "203.0.113.8"), "");
+        assertThat(checksWithResult("problem")).containsOnlyKeys("client address", "peer address", "admin address");
 
-        configure("advertisedClientAddress: 203.0.113.7:10911\nclient: {host: 0.0.0.0}\npeer: {port: 7}");
-        assertThat(checks("problem")).isEmpty();
-        assertThat(checks("advice")).containsOnlyKeys("client address", "peer address");
+        writeConfig("advertisedClientAddress: 203.0.113.7:10911\nclient: {host: 0.0.0.0}\npeer: {port: 7}");
+        assertThat(checksWithResult("problem")).isEmpty();
+        assertThat(checksWithResult("advice")).containsOnlyKeys("client address", "peer address");
     }
 
     @Test
@@ -213,25 +214,25 @@ final class DoctorTest {
         Run.of("tls init --hosts=127.0.0.1,other --out", tls.toString());
         String pair = "client: {tlsCertificate: " + tls + "/server-%s.pem, tlsKey: " + tls + "/server-%s.key}";
 
-        configure(pair.formatted("127.0.0.1", "127.0.0.1"));
-        assertThat(checks("problem")).isEmpty();
+        writeConfig(pair.formatted("127.0.0.1", "127.0.0.1"));
+        assertThat(checksWithResult("problem")).isEmpty();
 
-        configure(pair.formatted("127.0.0.1", "other"));
-        assertThat(checks("problem").get("client certificate")).contains("does not belong to");
+        writeConfig(pair.formatted("127.0.0.1", "other"));
+        assertThat(checksWithResult("problem").get("client certificate")).contains("does not belong to");
 
-        configure("advertisedClientAddress: 127.0.0.9:10911\n" + pair.formatted("other", "other"));
-        assertThat(checks("problem").get("client certificate")).contains("reject the one in", "127.0.0.9");
+        writeConfig("advertisedClientAddress: 127.0.0.9:10911\n" + pair.formatted("other", "other"));
+        assertThat(checksWithResult("problem").get("client certificate")).contains("reject the one in", "127.0.0.9");
     }
 
     @Test
     void machineChecksRunDespiteABadConfigOrSecret() throws IOException {
         writeSystemFile("proc/sys/vm/max_map_count", "1000");
         Files.delete(directory.resolve("secret"));
-        assertThat(checks("problem")).containsOnlyKeys("cluster secret", "vm.max_map_count");
+        assertThat(checksWithResult("problem")).containsOnlyKeys("cluster secret", "vm.max_map_count");
 
-        configure("client: {prot: 5}");
+        writeConfig("client: {prot: 5}");
 
-        assertThat(checks("problem")).containsOnlyKeys("configuration", "vm.max_map_count");
+        assertThat(checksWithResult("problem")).containsOnlyKeys("configuration", "vm.max_map_count");
     }
 
     @Test

@@ -44,12 +44,12 @@ final class SupportBundleTest extends ClusterPerClass {
         String clusterSecret = Files.readString(cluster.secretFile()).strip();
         String secrets = clusterSecret + " " + USER_SECRET;
         runOk("raft log-level trace --replica 1");
-        failOnAMessageAndQuoteIt();
+        nackWithErrorQuotingBody();
         runOk("raft log-level info --replica 1");
         runOk("group pause billing --for 1h --reason", "marker " + secrets);
         LoggerFactory.getLogger("io.argosy.broker.Planted").error("marker " + secrets, new IOException(secrets));
         LoggerFactory.getLogger("io.grpc.Planted").error(BODY);
-        plantEvidence(secrets);
+        writeFilesContainingSecrets(secrets);
         Path out = directory.resolve("planted.zip");
 
         String threadName = Thread.currentThread().getName();
@@ -76,7 +76,7 @@ final class SupportBundleTest extends ClusterPerClass {
 
     /** Makes the broker hold a consumer's error text that quotes a message body. */
     @SuppressWarnings("try") // The consumer works in the background.
-    private void failOnAMessageAndQuoteIt() {
+    private void nackWithErrorQuotingBody() {
         runOk("produce orders -m", BODY);
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 PushConsumer consumer = client.pushConsumer("billing")
@@ -92,7 +92,7 @@ final class SupportBundleTest extends ClusterPerClass {
         }
     }
 
-    private void plantEvidence(String secrets) throws IOException {
+    private void writeFilesContainingSecrets(String secrets) throws IOException {
         Path data;
         try (Stream<Path> paths = Files.list(directory.resolve("data"))) {
             data = paths.filter(
@@ -158,7 +158,7 @@ final class SupportBundleTest extends ClusterPerClass {
     }
 
     @Test
-    void replicaOfAnOlderVersionIsListed(@TempDir Path other) throws IOException {
+    void olderReplicaWithoutDiagnosticsIsListedAsMissing(@TempDir Path other) throws IOException {
         Path out = other.resolve("old.zip");
         try (ClusterSettingsGroups withoutDiagnostics = new ClusterSettingsGroups(other, "old")) {
             withoutDiagnostics.run("support-bundle --out", out.toString()).assertExitCode(CliExitCodes.PARTIAL);

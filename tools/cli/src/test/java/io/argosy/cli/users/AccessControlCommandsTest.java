@@ -174,7 +174,7 @@ final class AccessControlCommandsTest {
         cluster.run("produce orders -m a").assertErrContains("it sends no access key");
         String bench = "bench produce --rate 50 --warm-up 0 --seconds 0.5 --slice 0.5";
         Run anonymous = cluster.run(bench).assertErrContains("it sends no access key");
-        assertThat(anonymous.code()).isNotZero();
+        assertThat(anonymous.exitCode()).isNotZero();
         cluster.runOk(bench, "--user", "root", "--user-secret-file", file.toString());
 
         Run limited = cluster.runOk("user alter root --messages-in 100 --connections 50 -o json");

@@ -40,7 +40,7 @@ final class ClusterSettingsEditorTest {
                 .build();
     }
 
-    private void assertSecretsOfShop(int count) {
+    private void assertUserSecretCount(int count) {
         assertThat(groups.group("a").settings().getUsersList())
                 .filteredOn(user -> user.getName().equals("shop"))
                 .singleElement()
@@ -48,7 +48,7 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void namespaceReserveIsRejectedUnlessAllBrokerGroupsEnforceIt() {
+    void namespaceReservedSpaceIsRejectedUnlessAllBrokerGroupsEnforceIt() {
         runOk("namespace create shop");
 
         groups.run("namespace alter shop --reserve 1MiB").assertErrContains("nothing was changed", "feature level 16");
@@ -88,11 +88,11 @@ final class ClusterSettingsEditorTest {
     void secretIsPrintedAlthoughTheLeaderDiedBeforeItCouldAnswer() {
         groups.group("a").loseLeaderInNextChange(settings -> settings);
         runOk("user create shop").assertOutContains("secret key");
-        assertSecretsOfShop(1);
+        assertUserSecretCount(1);
 
         groups.group("a").loseLeaderInNextChange(settings -> settings);
         runOk("user secret shop").assertOutContains("secret key");
-        assertSecretsOfShop(2);
+        assertUserSecretCount(2);
     }
 
     /** Users who migrate from RocketMQ may have short secrets. */
@@ -102,7 +102,7 @@ final class ClusterSettingsEditorTest {
 
         runOk("user create shop --secret-from", file.toString())
                 .assertErrContains("warning: a secret of 8 characters can be guessed");
-        assertSecretsOfShop(1);
+        assertUserSecretCount(1);
         Files.writeString(file, "\n");
         groups.run("user create other --secret-from", file.toString()).assertErrContains("given is empty");
     }
@@ -124,7 +124,7 @@ final class ClusterSettingsEditorTest {
         runOk("user delete another --yes");
         groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
         runOk("user secret shop").assertOutContains("secret key");
-        assertSecretsOfShop(2);
+        assertUserSecretCount(2);
     }
 
     /** Each command waits for its whole timeout, so they run in parallel on separate clusters. */
@@ -149,10 +149,10 @@ final class ClusterSettingsEditorTest {
                             "argosy cluster home GROUP",
                             "The change may still take effect; in that case, the new secret key is ");
             runs.get(1).assertSucceeded();
-            assertThat(moving.group("b").homeGroupName()).isEqualTo("b");
+            assertThat(moving.group("b").owningGroupName()).isEqualTo("b");
             runs.get(2).assertSucceeded();
             runs.get(2).assertErrContains("warning: broker group a may still have");
-            assertThat(replacing.group("b").homeGroupName()).isEqualTo("b");
+            assertThat(replacing.group("b").owningGroupName()).isEqualTo("b");
         }
     }
 
@@ -169,7 +169,7 @@ final class ClusterSettingsEditorTest {
     void accessControlIsNotEnabledIfTheMissingPermissionListIsTruncated() {
         runOk("user create root --superuser");
         runOk("cluster access log");
-        groups.group("b").overflowMissingCount();
+        groups.group("b").truncateMissingPermissions();
 
         groups.run("cluster access on").assertErrContains("argosy acl missing --clear");
         runOk("acl missing").assertErrContains("the list is incomplete");

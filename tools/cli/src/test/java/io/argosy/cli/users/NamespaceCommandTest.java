@@ -57,7 +57,7 @@ final class NamespaceCommandTest {
             assertThat(shared.get("separate").asBoolean()).isFalse();
             assertThat(shared.get("clients").asInt()).isPositive();
         }
-        await().until(() -> cluster.run("namespace create shop").code() == CliExitCodes.OK);
+        await().until(() -> cluster.run("namespace create shop").exitCode() == CliExitCodes.OK);
         cluster.run("namespace create a%b").assertExitCode(CliExitCodes.USAGE);
 
         cluster.runOk("produce orders -m", "of the shop", "--namespace", "shop");

@@ -46,7 +46,7 @@ final class OperatorUsersTest {
     private static Run runAs(String user, String... args) {
         String secretFile = directory.resolve(user).toString();
         String[] login = {"--user", user, "--user-secret-file", secretFile, "--endpoints", cluster.endpoints()};
-        return Run.withOptions(login, Run.words(args));
+        return Run.withOptions(login, Run.splitArgs(args));
     }
 
     private static Run runOk(String user, String... args) {
@@ -55,7 +55,7 @@ final class OperatorUsersTest {
 
     private static void assertRejected(String grant, String user, String... args) {
         Run run = runAs(user, args);
-        assertThat(run.code()).as(String.join(" ", args)).isEqualTo(CliExitCodes.REJECTED);
+        assertThat(run.exitCode()).as(String.join(" ", args)).isEqualTo(CliExitCodes.REJECTED);
         run.assertErrContains("'argosy acl grant " + user + " " + grant + "'");
     }
 
@@ -138,7 +138,7 @@ final class OperatorUsersTest {
         runOk("root", "acl grant clerk publish topic:clerk-c");
         runOk("clerk", "topic undelete clerk-b --as clerk-c");
         await().untilAsserted(
-                        () -> assertThat(changes("changes")).contains("'clerk' undelete topic topic:clerk-b done"));
+                        () -> assertThat(auditEvents("changes")).contains("'clerk' undelete topic topic:clerk-b done"));
         runOk("clerk", "topic delete clerk-c --yes");
         runOk("clerk", "topic undelete clerk-c"); // The original name needs no subscribe permission.
         runOk("clerk", "topic delete clerk-c --permanent --yes");
@@ -205,14 +205,14 @@ final class OperatorUsersTest {
             Run hidden = runAs("nosy", "message", command, id);
             Run none = runAs("nosy", "message", command, unknown);
 
-            assertThat(hidden.code()).isEqualTo(none.code()).isEqualTo(CliExitCodes.REJECTED);
+            assertThat(hidden.exitCode()).isEqualTo(none.exitCode()).isEqualTo(CliExitCodes.REJECTED);
             assertThat(hidden.err().replace(id, "ID"))
                     .isEqualTo(none.err().replace(unknown, "ID"))
                     .contains("no message has the ID ID");
         }
         String handle = cluster.run("produce hidden -m a --after 1h -o json").text("recallHandle");
         assertThat(runAs("nosy", "timer recall", handle))
-                .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED))
+                .satisfies(rejected -> assertThat(rejected.exitCode()).isEqualTo(CliExitCodes.REJECTED))
                 .satisfies(rejected -> assertThat(rejected.err()).doesNotContain("hidden"));
     }
 
@@ -221,10 +221,10 @@ final class OperatorUsersTest {
         Run created = runOk("root", "user create noted -o json");
         saveSecret("noted", created);
         runOk("root", "topic create noted");
-        assertThat(runAs("root", "topic create noted").code()).isNotZero();
+        assertThat(runAs("root", "topic create noted").exitCode()).isNotZero();
         cluster.run("topic alter noted --retention 2h");
 
-        await().untilAsserted(() -> assertThat(changes("changes"))
+        await().untilAsserted(() -> assertThat(auditEvents("changes"))
                 .containsSubsequence(
                         "'' alter topic topic:noted done",
                         "'root' create topic topic:noted refused",
@@ -238,7 +238,7 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void readsRejectionsAndFailedLoginsAreAudited() throws IOException {
+    void auditLogRecordsReadsAndRejectionsAndFailedLogins() throws IOException {
         saveSecret("reader", runOk("root", "user create reader -o json"));
         runOk("root", "topic create letters");
         cluster.run("produce letters -m", "a secret text");
@@ -254,16 +254,16 @@ final class OperatorUsersTest {
         runAs("guest", "user whoami").assertErrContains("after 5 consecutive wrong secrets");
 
         await().untilAsserted(() ->
-                assertThat(changes("reads")).containsOnlyOnce("'reader' read messages topic:letters done"));
-        await().untilAsserted(
-                        () -> assertThat(changes("refusals")).contains("'reader' find messages topic:letters refused"));
-        await().untilAsserted(() -> assertThat(changes("logins")).contains("'' log in user:guest refused"));
-        assertThat(changes("rights"))
+                assertThat(auditEvents("reads")).containsOnlyOnce("'reader' read messages topic:letters done"));
+        await().untilAsserted(() ->
+                assertThat(auditEvents("refusals")).contains("'reader' find messages topic:letters refused"));
+        await().untilAsserted(() -> assertThat(auditEvents("logins")).contains("'' log in user:guest refused"));
+        assertThat(auditEvents("rights"))
                 .isNotEmpty()
                 .allMatch(change -> change.startsWith("'root' change cluster settings")
                         || change.startsWith("'lead' change cluster settings")
                         || change.startsWith("'' change cluster settings"));
-        assertThat(changes("changes")).noneMatch(change -> change.contains("read messages"));
+        assertThat(auditEvents("changes")).noneMatch(change -> change.contains("read messages"));
         runOk("root", "audit list --kind all")
                 .assertOutContains("read messages topic:letters", "log in user:guest", "create user reader");
     }
@@ -277,7 +277,7 @@ final class OperatorUsersTest {
             assertRejected("manage topic:" + topic, "rival", "topic delete", topic, "--yes");
         }
 
-        await().untilAsserted(() -> assertThat(changes("refusals"))
+        await().untilAsserted(() -> assertThat(auditEvents("refusals"))
                 .contains(
                         "'rival' alter topic topic:rival-a refused",
                         "'rival' alter topic topic:rival-b refused",
@@ -285,7 +285,7 @@ final class OperatorUsersTest {
                         "'rival' delete topic topic:rival-b refused"));
     }
 
-    private static List<String> changes(String kind) throws IOException {
+    private static List<String> auditEvents(String kind) throws IOException {
         List<String> changes = new ArrayList<>();
         for (JsonNode change :
                 runOk("root", "audit list --kind", kind, "-o", "json").items()) {
@@ -303,7 +303,7 @@ final class OperatorUsersTest {
 
         for (String line : List.of("acl missing", "namespace list", "user secret plain", "audit list", "user list")) {
             Run run = runAs("plain", line);
-            assertThat(run.code()).as(line).isEqualTo(CliExitCodes.REJECTED);
+            assertThat(run.exitCode()).as(line).isEqualTo(CliExitCodes.REJECTED);
             assertThat(run.out()).isEmpty();
             assertThat(run.err())
                     .contains("user 'plain' is not a superuser, and only superusers can")

@@ -46,7 +46,7 @@ final class ReserveCommandsTest extends ClusterPerClass {
         return run(line).assertExitCode(exitCode).err();
     }
 
-    private String reserveOf(String topic) throws IOException {
+    private String reservedSpaceOf(String topic) throws IOException {
         return runOk("export -o json")
                 .json()
                 .at("/topics/" + topic + "/reserve")
@@ -58,11 +58,11 @@ final class ReserveCommandsTest extends ClusterPerClass {
     void reservedSpaceMustFitThePoolAndPersistsUntilRemoved() throws IOException {
         runOk("topic create payments --reserve 2MiB");
         runOk("topic alter payments --retention 7d");
-        assertThat(reserveOf("payments")).isEqualTo("2MiB");
+        assertThat(reservedSpaceOf("payments")).isEqualTo("2MiB");
 
         assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
                 .contains("a reserve of 16GiB does not fit: the reserve pool", "other topics have reserved 2MiB");
-        assertThat(reserveOf("large")).isEmpty();
+        assertThat(reservedSpaceOf("large")).isEmpty();
         for (String size : new String[] {"17GiB", "100", "1GB", "-1MiB"}) {
             assertThat(runRejected(CliExitCodes.USAGE, "topic alter payments --reserve=" + size))
                     .contains("up to 16GiB, or none");
@@ -72,7 +72,7 @@ final class ReserveCommandsTest extends ClusterPerClass {
         assertThat(runOk("topic alter payments --reserve 1MiB").err()).doesNotContain("warning");
 
         assertThat(runOk("topic alter payments --reserve none").err()).doesNotContain("warning");
-        assertThat(reserveOf("payments")).isEqualTo("none");
+        assertThat(reservedSpaceOf("payments")).isEqualTo("none");
         runOk("audit list -o json").assertOutContains("reserve bytes 2097152", "reserve bytes 0");
     }
 

@@ -43,18 +43,18 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             String queues,
             @Nullable Duration retention,
             boolean immediately) {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 !queues.isEmpty() && !queues.matches("\\+?[1-9]\\d{0,5}"),
                 "--queues must be a number, or +N to add N queues, but was " + queues);
         request.setQueueCount(queues.isEmpty() ? 0 : Integer.parseInt(queues));
         if (retention != null) {
-            CommandFailure.usageIf(retention.isZero(), "--retention must be 1m or more");
+            CommandFailure.throwUsageErrorIf(retention.isZero(), "--retention must be 1m or more");
             request.setRetentionMillis(retention.toMillis());
         }
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 request.build().equals(AlterTopicRequest.getDefaultInstance()),
                 "nothing to change: specify --retention, --when-full, --reserve, --queues, --type or --permission");
-        CommandFailure.usageIf(immediately && retention == null, "--immediately requires --retention");
+        CommandFailure.throwUsageErrorIf(immediately && retention == null, "--immediately requires --retention");
         return new AlterTopic(request.setName(name).setAtOnce(immediately).build(), queues.startsWith("+"));
     }
 
@@ -65,16 +65,16 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 ? Map.of(groups.get(0), request)
                 : requestsByGroup(
                         currentSettings(admin, fanOut, groups), request, addsQueues, System.currentTimeMillis());
-        TopicChangePlanner.reserveCheckRequest(request)
-                .ifPresent(
-                        check -> requests.keySet().forEach(brokerGroup -> requireAccepted(admin, brokerGroup, check)));
-        List<GroupResult<AlterTopicResponse>> replies = fanOut.change(
+        TopicChangePlanner.reservedSpaceCheckRequest(request)
+                .ifPresent(check ->
+                        requests.keySet().forEach(brokerGroup -> requireDryRunAccepted(admin, brokerGroup, check)));
+        List<GroupResult<AlterTopicResponse>> replies = fanOut.applyChange(
                 admin,
                 List.copyOf(requests.keySet()),
                 brokerGroup -> admin.request(brokerGroup, stub -> stub.alterTopic(requests.get(brokerGroup))));
         TopicSettingsByBrokerGroup after = TopicSettingsByBrokerGroup.of(replies, AlterTopicResponse::getTopic);
         if (TopicChangePlanner.toleratesDownGroups(request)) {
-            fanOut.deferUnreachable(after.newestSettings().getChangedMillis());
+            fanOut.letUnreachableGroupsSyncLater(after.newestSettings().getChangedMillis());
         }
         var responses = replies.stream().map(GroupResult::response).toList();
         List<String> notes = new ArrayList<>(SmallReserveWarning.of(request.getName(), request.getReserveBytes()));
@@ -84,11 +84,11 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         return ChangeResult.of(after, notes);
     }
 
-    private static void requireAccepted(AdminClient admin, Group brokerGroup, AlterTopicRequest check) {
+    private static void requireDryRunAccepted(AdminClient admin, Group brokerGroup, AlterTopicRequest check) {
         TopicInfo result =
                 admin.request(brokerGroup, stub -> stub.alterTopic(check)).getTopic();
-        CommandFailure.rejectIf(
-                TopicChangePlanner.ignoredReserveError(check.getReserveBytes(), brokerGroup.name(), result)
+        CommandFailure.rejectIfPresent(
+                TopicChangePlanner.errorIfReservedSpaceIgnored(check.getReserveBytes(), brokerGroup.name(), result)
                         .map(problem -> "nothing was changed: " + problem));
     }
 
@@ -104,7 +104,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                                 + " to keep them, run 'argosy topic alter --retention %s %s'",
                         request.getName(),
                         Durations.format(topic.getRetentionMillis()),
-                        DeletedResource.time(topic.getOldRetentionUntilMillis()),
+                        DeletedResource.toInstant(topic.getOldRetentionUntilMillis()),
                         tooOld,
                         Durations.format(topic.getOldRetentionMillis()),
                         ShellQuoting.quoteLastArgument(request.getName())))
@@ -135,10 +135,10 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
             TopicSettingsByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         topic.results().forEach(place -> places.put(place.group().name(), place.response()));
-        int queues = change.getQueueCount() + (more ? topic.queues() : 0);
+        int queues = change.getQueueCount() + (more ? topic.totalQueueCount() : 0);
         TopicChangePlanner planner =
                 new TopicChangePlanner(change.toBuilder().setQueueCount(queues).build(), places);
-        CommandFailure.rejectIf(planner.problem());
+        CommandFailure.rejectIfPresent(planner.problem());
         Map<String, AlterTopicRequest> byName = planner.requests(nowMillis);
         Map<Group, AlterTopicRequest> requests = new LinkedHashMap<>();
         topic.groups().forEach(group -> requests.put(group, byName.get(group.name())));

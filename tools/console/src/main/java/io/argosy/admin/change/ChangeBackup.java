@@ -16,10 +16,10 @@ import java.util.stream.Collectors;
  * Changes the continuous backup of the selected broker groups, for example by enabling or disabling it. If the change
  * reaches only some of the broker groups, it can safely be run again.
  *
- * @param window how far back in time a restore must be possible; empty keeps the current value
+ * @param restoreWindow how far back in time a restore must be possible; empty keeps the current value
  * @param acceptTwoPrimaries whether to lift a fence even if the store cannot rule out a take-over
  */
-public record ChangeBackup(Action action, Optional<Duration> window, boolean acceptTwoPrimaries)
+public record ChangeBackup(Action action, Optional<Duration> restoreWindow, boolean acceptTwoPrimaries)
         implements ClusterChange {
 
     public ChangeBackup(Action action) {
@@ -30,11 +30,11 @@ public record ChangeBackup(Action action, Optional<Duration> window, boolean acc
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         ChangeBackupRequest request = ChangeBackupRequest.newBuilder()
                 .setAction(action)
-                .setWindowMillis(window.map(Duration::toMillis).orElse(0L))
+                .setWindowMillis(restoreWindow.map(Duration::toMillis).orElse(0L))
                 .setAcceptTwoPrimaries(acceptTwoPrimaries)
                 .build();
         List<DescribeBackup.Row> rows =
-                fanOut.send(admin, fanOut.groups(admin), stub -> stub.changeBackup(request)).stream()
+                fanOut.sendChange(admin, fanOut.groups(admin), stub -> stub.changeBackup(request)).stream()
                         .map(part -> new DescribeBackup.Row(
                                 part.group().name(), part.response().getBackup(), true))
                         .toList();
@@ -43,12 +43,12 @@ public record ChangeBackup(Action action, Optional<Duration> window, boolean acc
         return new ChangeResult(
                 "BackupChanged",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
-                summary(names, first) + expiryText(rows),
+                formatSummary(names, first) + expiryText(rows),
                 action == Action.ENABLE ? List.of(secretsNote(first)) : List.of());
     }
 
-    private String summary(String names, BackupInfo backup) {
-        String kept = DescribeBackup.windowText(backup);
+    private String formatSummary(String names, BackupInfo backup) {
+        String kept = DescribeBackup.restoreWindowText(backup);
         return switch (action) {
             case ENABLE ->
                 "enabled the backup of " + names + " to " + backup.getUrl() + " with a window of " + kept

@@ -33,8 +33,8 @@ public record ChangeResult(
     }
 
     /** Returns the summary and the table, with at most {@code width} characters in each line of the table. */
-    public String text(int width) {
+    public String renderText(int width) {
         return (summary.isEmpty() ? "" : summary + System.lineSeparator())
-                + table.map(rows -> rows.table(width)).orElse("");
+                + table.map(rows -> rows.renderTable(width)).orElse("");
     }
 }

@@ -23,13 +23,13 @@ import java.util.stream.IntStream;
 /** Creates, alters, pauses or resumes a consumer group. */
 public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterChange {
 
-    private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
+    private static final Duration FILTER_RETENTION_DEFAULT = Duration.ofDays(1);
 
     /** How long all deliveries must fail before the broker assumes an outage and stops counting attempts. */
     private static final Duration BACKOFF_AFTER = Duration.ofSeconds(30);
 
-    public static ConfigureGroupRequest.Builder pause(Duration time, String reason) {
-        CommandFailure.usageIf(time.isZero(), "--for must be 1ms or more");
+    public static ConfigureGroupRequest.Builder pauseRequest(Duration time, String reason) {
+        CommandFailure.throwUsageErrorIf(time.isZero(), "--for must be 1ms or more");
         return ConfigureGroupRequest.newBuilder()
                 .setPauseMillis(time.toMillis())
                 .setPauseReason(reason);
@@ -38,19 +38,19 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         String name = request.getName();
-        var done = change(admin, fanOut, fanOut.groups(admin));
+        var done = applyChange(admin, fanOut, fanOut.groups(admin));
         List<GroupSettingsInfo> results =
                 done.stream().map(part -> part.response().getSettings()).toList();
         GroupSettingsInfo settings = results.get(0);
-        CommandFailure.rejectIf(
-                SettingsRequestBuilder.ignoredIfAllFail(request, results),
+        CommandFailure.rejectIfPresent(
+                SettingsRequestBuilder.wasAllFailPolicyIgnored(request, results),
                 "some brokers are too old for --if-all-fail, so they applied only the other settings;"
                         + " upgrade those brokers");
-        CommandFailure.rejectIf(
-                SettingsRequestBuilder.ignoredAckTimeout(request, results),
+        CommandFailure.rejectIfPresent(
+                SettingsRequestBuilder.wasAckTimeoutIgnored(request, results),
                 "some brokers are too old for --ack-timeout, so they applied only the other settings;"
                         + " upgrade those brokers");
-        fanOut.deferUnreachable(settings.getOwn().getChangedMillis());
+        fanOut.letUnreachableGroupsSyncLater(settings.getOwn().getChangedMillis());
         if (request.equals(
                 ConfigureGroupRequest.newBuilder().setName(name).setCreate(true).build())) {
             // With default settings, it does not matter if a broker group was unreachable. The first consumer will
@@ -65,13 +65,16 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                     "note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
         }
         ObjectNode body = GroupSettingsFormat.FIELDS.addTo(
-                JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done)), settings);
+                JsonDocuments.newObject()
+                        .put("name", name)
+                        .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(done)),
+                settings);
         List<String> notes = request.getCreate()
                 ? DeletedResource.Kind.GROUP.recreationWarnings(
                         admin, done.stream().map(GroupResult::group).toList(), List.of(name))
                 : List.of();
         return new ChangeResult(
-                "ConsumerGroup", body, "group " + name + System.lineSeparator() + text(settings), notes);
+                "ConsumerGroup", body, "group " + name + System.lineSeparator() + formatSettings(settings), notes);
     }
 
     private void warnIfAttemptsEndBeforeBackoff(BrokerGroupFanOut fanOut, GroupSettingsInfo settings) {
@@ -91,22 +94,22 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         }
     }
 
-    private List<GroupResult<ConfigureGroupResponse>> change(
+    private List<GroupResult<ConfigureGroupResponse>> applyChange(
             AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups) {
         if (groups.size() == 1) {
-            return fanOut.send(admin, groups, stub -> stub.configureGroup(request));
+            return fanOut.sendChange(admin, groups, stub -> stub.configureGroup(request));
         }
         String name = request.getName();
         GroupSettingsByBrokerGroup current = GroupSettingsByBrokerGroup.of(admin, fanOut, groups, name);
-        boolean exists = !current.groupsByPresence(true).isEmpty();
+        boolean exists = !current.filterByConsumerGroupPresence(true).isEmpty();
         if (request.getCreate()) {
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     exists,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
         } else if (!exists) {
             fanOut.requireAllAvailable("no other broker group has consumer group " + name);
         }
-        return current.change(admin, fanOut, current.respondingGroups(), request);
+        return current.applyChange(admin, fanOut, current.respondingGroups(), request);
     }
 
     /**
@@ -115,7 +118,9 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
      */
     private static String filterRetentionText(GroupSettingsInfo settings) {
         Duration time = Duration.ofMillis(settings.getKeepFiltersMillis());
-        return time.isZero() || time.equals(KEEP_FILTERS_DEFAULT) ? "" : ", filters kept for " + Durations.format(time);
+        return time.isZero() || time.equals(FILTER_RETENTION_DEFAULT)
+                ? ""
+                : ", filters kept for " + Durations.format(time);
     }
 
     private static String ackTimeoutLine(GroupSettingsInfo settings) {
@@ -127,7 +132,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                         + (fifo.equals(timeout) ? "" : " (" + Durations.format(fifo) + " for FIFO topics)");
     }
 
-    public static String text(GroupSettingsInfo settings) {
+    public static String formatSettings(GroupSettingsInfo settings) {
         String delays = settings.getDelaysMillisList().stream()
                 .map(millis -> Durations.format(millis))
                 .collect(Collectors.joining(","));

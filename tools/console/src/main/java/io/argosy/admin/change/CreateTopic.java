@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** Creates a topic in one or more broker groups. Null parameters select the defaults. */
 public record CreateTopic(
         String name,
-        @Nullable Integer queues,
-        @Nullable Integer groups,
+        @Nullable Integer queueCount,
+        @Nullable Integer brokerGroupCount,
         @Nullable Duration retention,
         WhenFull whenFull,
         long reserveBytes,
@@ -38,9 +38,10 @@ public record CreateTopic(
 
     /** Rejects zero values, because the brokers would silently interpret 0 as "use the default". */
     public CreateTopic {
-        CommandFailure.usageIf(queues != null && queues < 1, "--queues must be 1 or more");
-        CommandFailure.usageIf(retention != null && retention.isZero(), "--retention must be 1m or more");
-        CommandFailure.usageIf(groups != null && groups < 1, "--groups must be 1 or more");
+        CommandFailure.throwUsageErrorIf(queueCount != null && queueCount < 1, "--queues must be 1 or more");
+        CommandFailure.throwUsageErrorIf(retention != null && retention.isZero(), "--retention must be 1m or more");
+        CommandFailure.throwUsageErrorIf(
+                brokerGroupCount != null && brokerGroupCount < 1, "--groups must be 1 or more");
     }
 
     /** Returns the topic's settings, or empty if the broker group does not host the topic. */
@@ -54,23 +55,23 @@ public record CreateTopic(
         List<Group> candidates = fanOut.groups(admin);
         List<Group> targets = targetGroups(admin, fanOut, candidates);
         fanOut.ignoreUnreachable();
-        List<Integer> shares = TopicPlacementPolicy.divideQueues(queues == null ? 0 : queues, targets.size());
-        List<GroupResult<CreateTopicResponse>> responses = fanOut.change(
+        List<Integer> shares = TopicPlacementPolicy.divideQueues(queueCount == null ? 0 : queueCount, targets.size());
+        List<GroupResult<CreateTopicResponse>> responses = fanOut.applyChange(
                 admin, targets, brokerGroup -> create(admin, brokerGroup, shares.get(targets.indexOf(brokerGroup))));
         TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(responses, CreateTopicResponse::getTopic);
         if (responses.stream().map(GroupResult::response).allMatch(this::existsAsRequested)) {
-            if (queues != null && queues != topic.queues()) {
-                fanOut.printNote(
-                        "argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
+            if (queueCount != null && queueCount != topic.totalQueueCount()) {
+                fanOut.printNote("argosy: topic " + name + " already exists with " + topic.totalQueueCount()
+                        + " queues, not " + queueCount);
             }
             return ChangeResult.of(topic, List.of());
         }
         for (GroupResult<TopicInfo> part : topic.results()) {
             checkWhenFullPolicy(part.response());
-            CommandFailure.rejectIf(TopicChangePlanner.ignoredReserveError(
+            CommandFailure.rejectIfPresent(TopicChangePlanner.errorIfReservedSpaceIgnored(
                             reserveBytes, part.group().name(), part.response())
                     .map(problem -> "the topic was created without a reserve: " + problem));
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     type == TopicType.TOPIC_TYPE_FIFO && part.response().getType() != type,
                     "topic " + name
                             + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
@@ -89,11 +90,12 @@ public record CreateTopic(
      * which will respond that it already exists. Otherwise they are the hosts chosen for the new topic.
      */
     private List<Group> targetGroups(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> candidates) {
-        int count = groups != null ? groups : fanOut.hasGroupSelection() ? candidates.size() : 1;
+        int count = brokerGroupCount != null ? brokerGroupCount : fanOut.hasGroupSelection() ? candidates.size() : 1;
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
-        CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);
-        CommandFailure.usageIf(
-                queues != null && queues < count,
+        CommandFailure.rejectIfPresent(
+                fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_SINGLE_BROKER_GROUP_REASON);
+        CommandFailure.throwUsageErrorIf(
+                queueCount != null && queueCount < count,
                 "--queues must be " + count + " or more, because each broker group needs at least one queue");
         if (candidates.size() == 1 && count == 1) {
             return candidates;
@@ -115,7 +117,7 @@ public record CreateTopic(
                             ? "may already have the topic, and a FIFO topic in two broker groups would lose its ordering"
                             : "too few other broker groups are available");
         }
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 takers.size() < count,
                 "topic " + name + " cannot span " + count + " broker groups: only " + takers.size()
                         + " can host it. Request fewer broker groups, or start more broker groups");

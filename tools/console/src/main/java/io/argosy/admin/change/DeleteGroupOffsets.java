@@ -12,13 +12,13 @@ public record DeleteGroupOffsets(String name, String topic) implements ClusterCh
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         ForgetTopicRequest request =
                 ForgetTopicRequest.newBuilder().setGroup(name).setTopic(topic).build();
-        var done = fanOut.send(admin, fanOut.groups(admin), stub -> stub.forgetTopic(request));
+        var done = fanOut.sendChange(admin, fanOut.groups(admin), stub -> stub.forgetTopic(request));
         return new ChangeResult(
                 "TopicForgotten",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("name", name)
                         .put("topic", topic)
-                        .put("brokerGroup", BrokerGroupFanOut.names(done)),
+                        .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(done)),
                 "deleted the offsets of consumer group " + name + " for topic " + topic);
     }
 }

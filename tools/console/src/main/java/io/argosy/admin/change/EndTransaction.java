@@ -14,11 +14,11 @@ public record EndTransaction(String id, boolean commit) implements ClusterChange
                 .setTransactionId(id)
                 .setCommit(commit)
                 .build();
-        admin.request(fanOut.issuerOf(admin, id), stub -> stub.finishTransaction(request));
+        admin.request(fanOut.issuingBrokerGroupOf(admin, id), stub -> stub.finishTransaction(request));
         String state = commit ? "committed" : "rolled back";
         return new ChangeResult(
                 "TransactionEnded",
-                JsonDocuments.object().put("transactionId", id).put("state", state),
+                JsonDocuments.newObject().put("transactionId", id).put("state", state),
                 state + " " + id);
     }
 }

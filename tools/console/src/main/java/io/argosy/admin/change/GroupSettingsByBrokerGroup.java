@@ -40,7 +40,7 @@ public final class GroupSettingsByBrokerGroup {
     }
 
     /** Returns the broker groups that have the consumer group, or with {@code false} those that lack it. */
-    public List<Group> groupsByPresence(boolean present) {
+    public List<Group> filterByConsumerGroupPresence(boolean present) {
         return settings.keySet().stream()
                 .filter(brokerGroup -> settingsIn(brokerGroup).isPresent() == present)
                 .toList();
@@ -55,7 +55,7 @@ public final class GroupSettingsByBrokerGroup {
      * consumer group, the request may also create the consumer group. It does so if the change is a creation, or if
      * another broker group has the consumer group.
      */
-    ConfigureGroupRequest request(Group brokerGroup, ConfigureGroupRequest change, long nowMillis) {
+    ConfigureGroupRequest buildRequest(Group brokerGroup, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
                 settings.values().stream().flatMap(Optional::stream).toList();
         return SettingsRequestBuilder.configureGroupRequest(change, settingsIn(brokerGroup), all, nowMillis).toBuilder()
@@ -67,14 +67,14 @@ public final class GroupSettingsByBrokerGroup {
      * Applies the change in the given broker groups. Creates the consumer group where it is missing, if it exists in
      * another broker group.
      */
-    public List<GroupResult<ConfigureGroupResponse>> change(
+    public List<GroupResult<ConfigureGroupResponse>> applyChange(
             AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, ConfigureGroupRequest change) {
         long nowMillis = System.currentTimeMillis();
-        return fanOut.change(
+        return fanOut.applyChange(
                 admin,
                 groups,
                 brokerGroup -> admin.request(
-                        brokerGroup, stub -> stub.configureGroup(request(brokerGroup, change, nowMillis))));
+                        brokerGroup, stub -> stub.configureGroup(buildRequest(brokerGroup, change, nowMillis))));
     }
 
     /**
@@ -96,7 +96,7 @@ public final class GroupSettingsByBrokerGroup {
                         .distinct()
                         .toList();
         fanOut.requireAllAvailable(consequence);
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 !consumers.isEmpty(),
                 "cannot delete consumer group " + name + " because its consumers are connected: "
                         + String.join(", ", consumers)

@@ -36,21 +36,21 @@ public final class MembershipOperations {
      * Rejection reasons that usually clear within moments: a new leader has not contacted its followers yet, or the
      * target of a transfer is busy.
      */
-    private static final List<String> SHORT_LIVED_REASONS =
+    private static final List<String> BRIEFLY_RETRIED_REJECTIONS =
             List.of("QUORUM_AT_RISK", "UNREACHABLE", "NO_SUCCESSOR", "NO_ANSWER");
 
-    private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long BRIEF_RETRY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final List<String> TRANSIENT_REASONS =
+    private static final List<String> TRANSIENT_REJECTIONS =
             List.of("TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY", "NOT_HEARD_YET");
     /**
      * The reasons that the leader may give for rejecting a replica's removal when that replica is not a member. Besides
      * UNKNOWN_REPLICA, the list has the reasons from checks that the leader runs before it looks up the replica.
      */
-    private static final List<String> MAY_HIDE_UNKNOWN =
+    private static final List<String> NON_MEMBER_REMOVAL_REJECTIONS =
             List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
 
-    private static final List<String> CATCH_UP_REASONS = List.of(
+    private static final List<String> CATCH_UP_REJECTIONS = List.of(
             "NOT_CAUGHT_UP",
             "HOLLOW",
             "UNREACHABLE",
@@ -63,10 +63,11 @@ public final class MembershipOperations {
 
     /** Retries during elections and concurrent changes until the command's timeout. */
     private static RetryPolicy defaultRetry(AdminClient admin) {
-        return new RetryPolicy(TRANSIENT_REASONS, admin.timeout(), System::nanoTime, reported -> {});
+        return new RetryPolicy(TRANSIENT_REJECTIONS, admin.timeout(), System::nanoTime, reported -> {});
     }
 
-    private static ChangeRequest<ChangeMembershipResponse> change(ChangeMembershipRequest request, String done) {
+    private static ChangeRequest<ChangeMembershipResponse> membershipChangeRequest(
+            ChangeMembershipRequest request, String done) {
         return new ChangeRequest<>(
                 stub -> stub.changeMembership(request),
                 ChangeMembershipResponse::getStatus,
@@ -76,7 +77,7 @@ public final class MembershipOperations {
 
     private static void changeWithRetry(
             AdminClient admin, Group group, ChangeMembershipRequest.Builder request, String done) {
-        new RetryingRequest<>(change(request.build(), done), defaultRetry(admin)).run(admin, group);
+        new RetryingRequest<>(membershipChangeRequest(request.build(), done), defaultRetry(admin)).run(admin, group);
     }
 
     /**
@@ -88,17 +89,20 @@ public final class MembershipOperations {
     private record ChangeRequest<T>(
             Function<AdminBlockingStub, T> call,
             Function<T, AdminStatus> status,
-            Function<T, String> reason,
+            Function<T, String> rejectionReasonOf,
             String alreadyDoneReason) {}
 
     /**
      * Which rejections to retry, and for how long.
      *
      * @param retryableReasons the transient rejection reasons
-     * @param progress receives the rejection message when it changes, at most once per second
+     * @param progressPrinter receives the rejection message when it changes, at most once per second
      */
     private record RetryPolicy(
-            List<String> retryableReasons, Duration timeout, LongSupplier nanoClock, Consumer<String> progress) {}
+            List<String> retryableReasons,
+            Duration timeout,
+            LongSupplier nanoClock,
+            Consumer<String> progressPrinter) {}
 
     /** Retries one request until it succeeds, is rejected permanently or times out. */
     private static final class RetryingRequest<T> {
@@ -151,7 +155,7 @@ public final class MembershipOperations {
                     if (policy.retryableReasons.contains(reason)
                             && !problem.equals(reported)
                             && now - reportedNanos >= REPORT_INTERVAL_NANOS) {
-                        policy.progress.accept(problem);
+                        policy.progressPrinter.accept(problem);
                         reported = problem;
                         reportedNanos = now;
                     }
@@ -164,7 +168,7 @@ public final class MembershipOperations {
             try {
                 T response = request.call.apply(stub);
                 code = request.status.apply(response).getCode();
-                reason = request.reason.apply(response);
+                reason = request.rejectionReasonOf.apply(response);
                 outcomeUnknown |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
                 return response;
             } catch (StatusRuntimeException e) {
@@ -177,17 +181,17 @@ public final class MembershipOperations {
         private boolean shouldRetry(long triedNanos) {
             boolean elsewhere = code == AdminCode.ADMIN_CODE_NO_LEADER || code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
             return (triedNanos < policy.timeout.toNanos() && (elsewhere || policy.retryableReasons.contains(reason)))
-                    || (triedNanos < SETTLING_NANOS && SHORT_LIVED_REASONS.contains(reason));
+                    || (triedNanos < BRIEF_RETRY_WINDOW_NANOS && BRIEFLY_RETRIED_REJECTIONS.contains(reason));
         }
     }
 
     /** Returns an error that explains why there is no leader, or empty if there is a leader or no replica responds. */
     private static Optional<CommandFailure> noLeaderFailure(AdminClient admin, Group group) {
-        List<DescribeReplicaResponse> responses = admin.describeAll(group);
+        List<DescribeReplicaResponse> responses = admin.describeRespondingReplicas(group);
         return NoLeaderDiagnosis.mostReliableStatus(responses)
                 .filter(status -> !NoLeaderDiagnosis.isLeader(status))
-                .map(status -> CommandFailure.unreachable(
-                        "broker group " + group.name() + " has " + NoLeaderDiagnosis.problem(status, responses)));
+                .map(status -> CommandFailure.unreachable("broker group " + group.name() + " has "
+                        + NoLeaderDiagnosis.explainMissingLeader(status, responses)));
     }
 
     /**
@@ -205,7 +209,7 @@ public final class MembershipOperations {
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setAddLearner(learner).build();
         RetryingRequest<ChangeMembershipResponse> retrying =
-                new RetryingRequest<>(change(request, "ID_TAKEN"), defaultRetry(admin));
+                new RetryingRequest<>(membershipChangeRequest(request, "ID_TAKEN"), defaultRetry(admin));
         try {
             retrying.run(admin, group);
         } catch (CommandFailure e) {
@@ -216,7 +220,7 @@ public final class MembershipOperations {
             // mistake; if not, rethrow the leader's error.
             Optional<Integer> who = CommandFailure.emptyOnFailure(
                     any -> true,
-                    () -> admin.describeAt(learner.getPeerAddress()).getReplicaId());
+                    () -> admin.describeReplicaAt(learner.getPeerAddress()).getReplicaId());
             if (who.isPresent()) {
                 throw CommandFailure.rejected(learner.getPeerAddress() + " is the admin port of replica " + who.get()
                         + ", but --peer requires the peer port. The default peer address would be "
@@ -229,7 +233,7 @@ public final class MembershipOperations {
     private static void checkAdminAddress(AdminClient admin, int id, String address) {
         int found;
         try {
-            found = admin.describeAt(address).getReplicaId();
+            found = admin.describeReplicaAt(address).getReplicaId();
         } catch (CommandFailure e) {
             if (!e.isUnreachable()) {
                 throw e;
@@ -237,7 +241,7 @@ public final class MembershipOperations {
             throw CommandFailure.rejected(
                     "cannot reach replica " + id + " at the admin address " + address + ": " + e.getMessage());
         }
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 found != id,
                 "the server at " + address + " is replica " + found + ", not " + id
                         + ": specify the admin address of replica " + id);
@@ -248,12 +252,12 @@ public final class MembershipOperations {
      * continue. Starts with a dry run of the removal, to avoid a needless transfer if the removal would be rejected.
      */
     public static void remove(AdminClient admin, Group group, int id) {
-        boolean leads = new RetryingRequest<>(change(removalDryRun(id), ""), defaultRetry(admin))
+        boolean leads = new RetryingRequest<>(membershipChangeRequest(removalDryRun(id), ""), defaultRetry(admin))
                 .run(admin, group)
                 .filter(judged -> judged.getLeaderId() == id)
                 .isPresent();
         if (leads) {
-            transfer(admin, group, 0);
+            transferLeadership(admin, group, 0);
         }
         changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setRemoveId(id), "UNKNOWN_REPLICA");
     }
@@ -267,7 +271,7 @@ public final class MembershipOperations {
         ChangeMembershipRequest request = removalDryRun(id);
         var check = new ChangeRequest<ChangeMembershipResponse>(
                 stub -> stub.changeMembership(request),
-                judged -> MAY_HIDE_UNKNOWN.contains(judged.getReason())
+                judged -> NON_MEMBER_REMOVAL_REJECTIONS.contains(judged.getReason())
                         ? judged.getStatus()
                         : AdminStatus.getDefaultInstance(),
                 ChangeMembershipResponse::getReason,
@@ -290,7 +294,7 @@ public final class MembershipOperations {
         changeWithRetry(admin, group, ChangeMembershipRequest.newBuilder().setFlush(mode), "");
     }
 
-    public static void transfer(AdminClient admin, Group group, int to) {
+    public static void transferLeadership(AdminClient admin, Group group, int to) {
         TransferLeadershipRequest request =
                 TransferLeadershipRequest.newBuilder().setToId(to).build();
         ChangeRequest<TransferLeadershipResponse> asked = new ChangeRequest<>(
@@ -320,7 +324,7 @@ public final class MembershipOperations {
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setPromoteId(id).build();
         RetryPolicy policy =
-                wait.isZero() ? defaultRetry(admin) : new RetryPolicy(CATCH_UP_REASONS, wait, nanoClock, progress);
-        new RetryingRequest<>(change(request, "ALREADY_VOTER"), policy).run(admin, group);
+                wait.isZero() ? defaultRetry(admin) : new RetryPolicy(CATCH_UP_REJECTIONS, wait, nanoClock, progress);
+        new RetryingRequest<>(membershipChangeRequest(request, "ALREADY_VOTER"), policy).run(admin, group);
     }
 }

@@ -12,8 +12,9 @@ public record RecallDelayedMessage(String handle) implements ClusterChange {
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         RecallTimerRequest request =
                 RecallTimerRequest.newBuilder().setRecallHandle(handle).build();
-        String id = admin.request(fanOut.issuerOf(admin, handle), stub -> stub.recallTimer(request))
+        String id = admin.request(fanOut.issuingBrokerGroupOf(admin, handle), stub -> stub.recallTimer(request))
                 .getMessageId();
-        return new ChangeResult("TimerRecalled", JsonDocuments.object().put("messageId", id), "recalled message " + id);
+        return new ChangeResult(
+                "TimerRecalled", JsonDocuments.newObject().put("messageId", id), "recalled message " + id);
     }
 }

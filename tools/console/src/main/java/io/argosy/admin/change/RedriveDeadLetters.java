@@ -41,8 +41,8 @@ public record RedriveDeadLetters(
         boolean dryRun) implements ClusterChange {
 
     public RedriveDeadLetters {
-        CommandFailure.usageIf(rate != null && rate < 1, "--rate must be 1 or more");
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(rate != null && rate < 1, "--rate must be 1 or more");
+        CommandFailure.throwUsageErrorIf(
                 !tags.isEmpty() && !filter.isEmpty(), "--tag and --where cannot be combined; specify only one of them");
     }
 
@@ -68,9 +68,9 @@ public record RedriveDeadLetters(
                 count += dryRun ? next.size() : redrive(admin, part.group(), next);
             }
         }
-        ObjectNode body = JsonDocuments.object()
+        ObjectNode body = JsonDocuments.newObject()
                 .put("name", group)
-                .put("brokerGroup", BrokerGroupFanOut.names(parts))
+                .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(parts))
                 .put("dryRun", dryRun)
                 .put("messages", count)
                 .put("onlyThisGroup", onlyThisGroup);
@@ -80,10 +80,10 @@ public record RedriveDeadLetters(
             notes.add("note: the destination of " + TextFormatting.number(retried) + " of these messages is "
                     + ResourceNames.RETRY_PREFIX + group + ", which only the remoting consumers of " + group + " read");
         }
-        return new ChangeResult("DeadLettersRedriven", body, text(count, otherGroups), notes);
+        return new ChangeResult("DeadLettersRedriven", body, formatSummary(count, otherGroups), notes);
     }
 
-    private String text(long count, Set<String> otherGroups) {
+    private String formatSummary(long count, Set<String> otherGroups) {
         String summary =
                 (dryRun ? "dry run: would redrive " : "redrove ") + TextFormatting.count(count, "dead-letter message")
                         + " of " + group + (onlyThisGroup ? ", to this consumer group only" : "");
@@ -117,14 +117,15 @@ public record RedriveDeadLetters(
 
     private RedriveOrderIterator deadLetters(AdminClient admin, Group brokerGroup) {
         RedriveOrderIterator deadLetters = new RedriveOrderIterator(
-                (queueId, from) -> page(admin, brokerGroup, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
+                (queueId, from) -> fetchPage(admin, brokerGroup, queueId, from),
+                RedriveOrderIterator.SORTED_CHUNK_MESSAGES_MAX);
         if (deadLetters.isDlqMissing()) {
             admin.forGroup(brokerGroup).describeGroup(group); // Fails if the consumer group does not exist.
         }
         return deadLetters;
     }
 
-    private ListDeadLettersResponse page(AdminClient admin, Group brokerGroup, int queueId, long from) {
+    private ListDeadLettersResponse fetchPage(AdminClient admin, Group brokerGroup, int queueId, long from) {
         ListDeadLettersRequest request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
                 .setTags(tags)
@@ -132,11 +133,11 @@ public record RedriveDeadLetters(
                 .build();
         ListDeadLettersResponse page = admin.forGroup(brokerGroup).deadLetters(request, queueId, from);
         if (dryRun && onlyThisGroup && page.getLettersCount() > 0) {
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     !page.hasRedriveToGroupProblem(),
                     "broker group " + brokerGroup.name()
                             + " runs an older version that does not support --only-this-group; upgrade that broker group");
-            CommandFailure.rejectIf(!page.getRedriveToGroupProblem().isEmpty(), page.getRedriveToGroupProblem());
+            CommandFailure.rejectIfPresent(!page.getRedriveToGroupProblem().isEmpty(), page.getRedriveToGroupProblem());
         }
         return page;
     }

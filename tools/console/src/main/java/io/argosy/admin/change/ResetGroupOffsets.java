@@ -21,8 +21,8 @@ import java.util.Optional;
 /** Resets the offsets of a consumer group in one topic. */
 public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChange {
 
-    /** @param multiGroup whether the topic spans several broker groups */
-    private record QueueRow(SoughtQueue queue, String brokerGroup, boolean multiGroup) {}
+    /** @param hasMultipleBrokerGroups whether the topic spans several broker groups */
+    private record QueueRow(SoughtQueue queue, String brokerGroup, boolean hasMultipleBrokerGroups) {}
 
     private static final OutputFields<QueueRow> FIELDS = new OutputFields<QueueRow>()
             .columnAndJson("QUEUE", "queueId", row -> row.queue.getQueueId())
@@ -31,7 +31,10 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
             .columnAndJson("REDELIVERED", "again", row -> row.queue.getAgain())
             .columnAndJson("SKIPPED", "skipped", row -> row.queue.getSkipped())
             .json("brokerGroup", QueueRow::brokerGroup)
-            .column("BROKER GROUP", row -> row.multiGroup ? row.brokerGroup : "", ColumnLayout.SPARSE.dropOrder(2));
+            .column(
+                    "BROKER GROUP",
+                    row -> row.hasMultipleBrokerGroups ? row.brokerGroup : "",
+                    ColumnLayout.SPARSE.dropOrder(2));
 
     public static SeekGroupRequest.Builder skipOlderThan(Duration age) {
         return SeekGroupRequest.newBuilder()
@@ -44,27 +47,27 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
         String group = request.getGroup();
         String topic = request.getTopic();
         List<GroupResult<SeekGroupResponse>> parts =
-                fanOut.send(admin, targetGroups(admin, fanOut), stub -> stub.seekGroup(request));
+                fanOut.sendChange(admin, targetGroups(admin, fanOut), stub -> stub.seekGroup(request));
         if (parts.stream().allMatch(part -> part.response().getConsumersUnknown())) {
             fanOut.printNote("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
                     + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
                     + " delete their offsets.json under ~/.rocketmq_offsets instead");
         }
-        List<QueueRow> queues = BrokerGroupFanOut.rows(
+        List<QueueRow> queues = BrokerGroupFanOut.toRows(
                 parts,
                 SeekGroupResponse::getQueuesList,
                 (queue, where) -> new QueueRow(queue, where, parts.size() > 1));
         long redelivered =
                 queues.stream().mapToLong(row -> row.queue.getAgain()).sum();
         long skipped = queues.stream().mapToLong(row -> row.queue.getSkipped()).sum();
-        ObjectNode body = JsonDocuments.object()
+        ObjectNode body = JsonDocuments.newObject()
                 .put("name", group)
                 .put("topic", topic)
-                .put("brokerGroup", BrokerGroupFanOut.names(parts))
+                .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(parts))
                 .put("dryRun", request.getDryRun())
                 .put("again", redelivered)
                 .put("skipped", skipped);
-        body.set("queues", FIELDS.array(queues));
+        body.set("queues", FIELDS.toJsonArray(queues));
         String summary = TextFormatting.format(
                 "%s: consumer group %s receives %s of %s again and skips %s",
                 request.getDryRun() ? "dry run, nothing was changed" : "done",
@@ -87,21 +90,21 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
             // A queue number or offset is meaningful only within one broker group. So all broker groups must have
             // responded, and exactly one of them may host the topic.
             fanOut.requireAllAvailable("may have the queue");
-            return List.of(AdminClient.requireSingle(hosts));
+            return List.of(AdminClient.requireSingleGroup(hosts));
         }
         if (admin.groups().size() > 1 && !request.getDryRun()) {
             // Create the consumer group in the broker groups where it has not read yet, so that the reset applies
             // there too.
             GroupSettingsByBrokerGroup known = GroupSettingsByBrokerGroup.of(admin, fanOut, hosts, group);
-            if (known.groupsByPresence(true).isEmpty()) {
+            if (known.filterByConsumerGroupPresence(true).isEmpty()) {
                 known = GroupSettingsByBrokerGroup.of(admin, fanOut, admin.groups(), group);
             }
-            if (!known.groupsByPresence(true).isEmpty()) {
-                List<Group> without = known.groupsByPresence(false).stream()
+            if (!known.filterByConsumerGroupPresence(true).isEmpty()) {
+                List<Group> without = known.filterByConsumerGroupPresence(false).stream()
                         .filter(hosts::contains)
                         .toList();
                 var create = ConfigureGroupRequest.newBuilder().setName(group);
-                known.change(admin, fanOut, without, create.build());
+                known.applyChange(admin, fanOut, without, create.build());
             }
         }
         return hosts;

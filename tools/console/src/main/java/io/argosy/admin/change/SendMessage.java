@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 public record SendMessage(Message message, Compression compression) implements ClusterChange {
 
     /** Short, because a machine that sends messages may be unable to reach the admin ports. */
-    private static final Duration DELETED_CHECK_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration DELETED_TOPIC_LOOKUP_TIMEOUT = Duration.ofSeconds(3);
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
@@ -43,8 +43,8 @@ public record SendMessage(Message message, Compression compression) implements C
             } catch (ArgosyException e) {
                 throw toCliFailure(e, topic, cluster);
             }
-            created.ifPresent(name -> reportCreation(name, cluster, notes));
-            ObjectNode body = JsonDocuments.object()
+            created.ifPresent(name -> reportTopicCreation(name, cluster, notes));
+            ObjectNode body = JsonDocuments.newObject()
                     .put("messageId", receipt.messageId())
                     .put("topic", topic)
                     .put("brokerGroup", receipt.queue().group())
@@ -84,7 +84,7 @@ public record SendMessage(Message message, Compression compression) implements C
         } catch (ArgosyException e) {
             // The send will report any other error.
             return e.code() == MissingTopicErrors.TOPIC_NOT_FOUND
-                    ? Optional.of(MissingTopicErrors.fullName(e, topic, cluster))
+                    ? Optional.of(MissingTopicErrors.qualifiedTopicName(e, topic, cluster))
                     : Optional.empty();
         } catch (CommandFailure noResponse) {
             return Optional.empty(); // The send will report the unreachable cluster.
@@ -92,10 +92,10 @@ public record SendMessage(Message message, Compression compression) implements C
     }
 
     /** Reports an auto-created topic. With admin credentials, also warns if a deleted topic has the same name. */
-    public static void reportCreation(String topic, ClusterConnectionConfig cluster, Consumer<String> notes) {
+    public static void reportTopicCreation(String topic, ClusterConnectionConfig cluster, Consumer<String> notes) {
         notes.accept("argosy: created topic " + topic);
         if (cluster.hasAdminCredentials()) {
-            try (AdminClient admin = AdminClient.open(cluster.nonInteractive(), DELETED_CHECK_TIMEOUT)) {
+            try (AdminClient admin = AdminClient.open(cluster.nonInteractive(), DELETED_TOPIC_LOOKUP_TIMEOUT)) {
                 DeletedResource.Kind.TOPIC
                         .recreationWarnings(admin, admin.groups(), List.of(topic))
                         .forEach(notes);

@@ -17,7 +17,7 @@ final class SmallReserveWarning {
         if (reserveBytes == 0 || reserveBytes >= (long) USEFUL_MEBIBYTES_MIN << 20) {
             return List.of();
         }
-        return List.of("warning: the reserve of topic " + topic + " is only " + TextFormatting.size(reserveBytes)
+        return List.of("warning: the reserve of topic " + topic + " is only " + TextFormatting.formatSize(reserveBytes)
                 + ", which a single message or batch can fill. Use at least " + USEFUL_MEBIBYTES_MIN
                 + "MiB: argosy topic alter --reserve SIZE " + ShellQuoting.quoteLastArgument(topic));
     }

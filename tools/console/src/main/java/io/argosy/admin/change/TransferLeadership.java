@@ -19,12 +19,12 @@ public record TransferLeadership(int targetId) implements ClusterChange {
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
-        Group group = AdminClient.requireSingle(fanOut.groups(admin));
-        MembershipOperations.transfer(admin, group, targetId);
+        Group group = AdminClient.requireSingleGroup(fanOut.groups(admin));
+        MembershipOperations.transferLeadership(admin, group, targetId);
         DescribeReplicaResponse status = admin.describe(group);
         return new ChangeResult(
                 "LeadershipTransferred",
-                JsonDocuments.object().put("replicaId", status.getLeaderId()),
+                JsonDocuments.newObject().put("replicaId", status.getLeaderId()),
                 describeTransfer(targetId, status));
     }
 

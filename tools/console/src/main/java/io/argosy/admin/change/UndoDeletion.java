@@ -47,7 +47,7 @@ public record UndoDeletion(
         @Nullable Integer id) implements ClusterChange {
 
     /** The change time of a topic that still has the settings with which it was created. It says nothing about its age. */
-    private static final long CREATION_MILLIS = 1;
+    private static final long NEVER_ALTERED_MILLIS = 1;
 
     private record RestoreResult(DeletedInfo info, UndeleteResponse response) {}
 
@@ -55,17 +55,18 @@ public record UndoDeletion(
      * An existing topic or consumer group, in one broker group, that occupies the name under which a deleted one is to
      * be restored.
      *
-     * @param messages the number of stored messages; 0 for a consumer group
+     * @param messageCount the number of stored messages; 0 for a consumer group
      * @param restorable whether deleting it could be undone
      * @param id its ID, which is higher for resources created later; 0 if the broker does not report it
      * @param changedMillis when the topic's settings were last changed or it was restored with {@code --replace}; 0 if
      *     unknown
      * @param fifo whether it is a FIFO topic
      */
-    private record CurrentNameHolder(long messages, boolean restorable, int id, long changedMillis, boolean fifo) {}
+    private record ConflictingResource(
+            long messageCount, boolean restorable, int id, long changedMillis, boolean fifo) {}
 
     public UndoDeletion {
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 originalName.isEmpty(),
                 "the name is empty; specify the name of the deleted topic or consumer group to restore");
     }
@@ -81,21 +82,22 @@ public record UndoDeletion(
         if (kind == Kind.GROUP) {
             GroupSettingsByBrokerGroup.requireNoConsumers(admin, fanOut, groups, name, "so nothing was restored");
         }
-        List<GroupResult<CurrentNameHolder>> others = currentNameHolders(admin, fanOut, groups, name);
+        List<GroupResult<ConflictingResource>> others = findConflictingResources(admin, fanOut, groups, name);
         fanOut.requireAllAvailable("so nothing was restored");
-        List<GroupResult<CurrentNameHolder>> permanently =
+        List<GroupResult<ConflictingResource>> permanently =
                 others.stream().filter(other -> !other.response().restorable()).toList();
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 !permanently.isEmpty(),
-                "the name is taken in " + BrokerGroupFanOut.names(permanently) + ", so nothing was restored: "
+                "the name is taken in " + BrokerGroupFanOut.formatGroupNames(permanently)
+                        + ", so nothing was restored: "
                         + notRestorableText(name)
                         + ". Run 'argosy raft features' to see why the feature level has not risen, or use --as NAME"
                         + " to restore under another name");
-        CommandFailure.rejectIf(
+        CommandFailure.rejectIfPresent(
                 !others.isEmpty() && !replace,
                 "the name is taken: another " + kind.label + " " + name
                         + (kind == Kind.TOPIC ? " has " + messages(totalMessages(others)) : " exists")
-                        + (groups.size() > 1 ? " in " + BrokerGroupFanOut.names(others) : "")
+                        + (groups.size() > 1 ? " in " + BrokerGroupFanOut.formatGroupNames(others) : "")
                         + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
                         + " --as NAME to restore under another name");
         if (!others.isEmpty() && id == null) {
@@ -126,14 +128,14 @@ public record UndoDeletion(
             fanOut.requireAllAvailable("so nothing was restored");
         }
         List<GroupResult<RestoreResult>> restored =
-                fanOut.change(admin, places, brokerGroup -> ask.apply(brokerGroup, false));
+                fanOut.applyChange(admin, places, brokerGroup -> ask.apply(brokerGroup, false));
         // With --replace, the restored topic or consumer group takes the place of an existing one with the same name.
         // The existing one must also be deleted in broker groups where nothing was restored. Delete it only after the
         // restore, or clients would auto-create it again.
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
-            deleteNameHolders(admin, fanOut, elsewhere, name);
+            deleteConflictingResources(admin, fanOut, elsewhere, name);
         }
         reportStillDeleted(fanOut, all, elsewhere);
         restored.forEach(part -> parts.remove(part.group()));
@@ -144,24 +146,24 @@ public record UndoDeletion(
         }
         List<String> notes = new ArrayList<>();
         if (others.stream()
-                .anyMatch(other -> other.response().fifo() && other.response().messages() > 0)) {
+                .anyMatch(other -> other.response().fifo() && other.response().messageCount() > 0)) {
             notes.add("warning: the replaced FIFO topic had newer messages than the restored topic. If consumers"
                     + " have already read the newer messages, message groups were processed out of order. If"
                     + " they have not, let consumers finish the restored topic before they read the replaced topic");
         }
-        return result(name, restored, others, notes);
+        return buildResult(name, restored, others, notes);
     }
 
     /** Describes the existing topic or consumer group with the given name. Fails with "not found" if there is none. */
-    private CurrentNameHolder describe(AdminClient admin, Group brokerGroup, String taken) {
+    private ConflictingResource describeConflictingResource(AdminClient admin, Group brokerGroup, String taken) {
         if (kind == Kind.GROUP) {
 
             DescribeGroupResponse group = admin.forGroup(brokerGroup).describeGroup(taken);
-            return new CurrentNameHolder(0, group.getCanComeBack(), group.getGroupId(), 0, false);
+            return new ConflictingResource(0, group.getCanComeBack(), group.getGroupId(), 0, false);
         }
         DescribeTopicResponse topic = admin.forGroup(brokerGroup).describeTopic(taken, false);
-        return new CurrentNameHolder(
-                BrokerGroupAdmin.messages(topic),
+        return new ConflictingResource(
+                BrokerGroupAdmin.messageCount(topic),
                 topic.getCanComeBack(),
                 topic.getTopic().getTopicId(),
                 topic.getTopic().getChangedMillis(),
@@ -183,12 +185,12 @@ public record UndoDeletion(
      * @param deleted all deletions of the name, newest first
      */
     private void rejectRepeatedReplace(
-            String name, List<DeletedResource> deleted, List<GroupResult<CurrentNameHolder>> holders) {
+            String name, List<DeletedResource> deleted, List<GroupResult<ConflictingResource>> holders) {
         if (deleted.isEmpty()) {
             return;
         }
         for (DeletedResource part : deleted.get(0).withRelatedDeletions(deleted)) {
-            CommandFailure.rejectIf(
+            CommandFailure.rejectIfPresent(
                     holders.stream().anyMatch(holder -> isOlderThanDeleted(holder, part)),
                     kind.label + " " + name
                             + " has already been restored, and --replace would delete it again. Nothing was changed. To"
@@ -201,23 +203,25 @@ public record UndoDeletion(
      * Returns whether the existing topic or consumer group is older than the deleted one of the same name. Timestamps
      * are compared, and also IDs if both are in the same broker group.
      */
-    private static boolean isOlderThanDeleted(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
-        CurrentNameHolder current = holder.response();
+    private static boolean isOlderThanDeleted(GroupResult<ConflictingResource> holder, DeletedResource deleted) {
+        ConflictingResource current = holder.response();
         boolean sameBrokerGroup =
                 holder.group().name().equals(deleted.brokerGroup().name());
         return (sameBrokerGroup
                         && current.id() != 0
                         && current.id() < deleted.info().getId())
-                || (current.changedMillis() > CREATION_MILLIS && current.changedMillis() <= deleted.deletedMillis());
+                || (current.changedMillis() > NEVER_ALTERED_MILLIS
+                        && current.changedMillis() <= deleted.deletedMillis());
     }
 
     /**
      * Deletes the topic or consumer group with this name in the given broker groups, which took no part in the restore.
      * Looks the name up afresh, because a client may have auto-created it in the meantime.
      */
-    private void deleteNameHolders(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
+    private void deleteConflictingResources(
+            AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
         List<Group> safe = new ArrayList<>();
-        for (GroupResult<CurrentNameHolder> other : currentNameHolders(admin, fanOut, groups, name)) {
+        for (GroupResult<ConflictingResource> other : findConflictingResources(admin, fanOut, groups, name)) {
             if (other.response().restorable()) {
                 safe.add(other.group());
             } else {
@@ -226,7 +230,7 @@ public record UndoDeletion(
             }
         }
         if (!safe.isEmpty()) {
-            fanOut.change(
+            fanOut.applyChange(
                     admin, safe, brokerGroup -> CommandFailure.emptyIfNotFound(() -> delete(admin, brokerGroup, name)));
         }
     }
@@ -247,13 +251,14 @@ public record UndoDeletion(
                 .withRelatedDeletions(all);
     }
 
-    private List<GroupResult<CurrentNameHolder>> currentNameHolders(
+    private List<GroupResult<ConflictingResource>> findConflictingResources(
             AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
         return fanOut
                 .query(
                         admin,
                         groups,
-                        brokerGroup -> CommandFailure.emptyIfNotFound(() -> describe(admin, brokerGroup, name)))
+                        brokerGroup -> CommandFailure.emptyIfNotFound(
+                                () -> describeConflictingResource(admin, brokerGroup, name)))
                 .stream()
                 .filter(part -> part.response().isPresent())
                 .map(part -> part.map(Optional::orElseThrow))
@@ -294,19 +299,19 @@ public record UndoDeletion(
                 + kind.undeleteCommand(options, originalName) + "' to finish");
     }
 
-    private ChangeResult result(
+    private ChangeResult buildResult(
             String name,
             List<GroupResult<RestoreResult>> restored,
-            List<GroupResult<CurrentNameHolder>> replaced,
+            List<GroupResult<ConflictingResource>> replaced,
             List<String> notes) {
         long messages = restored.stream()
                 .mapToLong(part -> part.response().info().getMessages())
                 .sum();
         SortedSet<String> progress = new TreeSet<>();
         restored.forEach(part -> progress.addAll(part.response().info().getProgressList()));
-        ObjectNode body = JsonDocuments.object()
+        ObjectNode body = JsonDocuments.newObject()
                 .put("name", name)
-                .put("brokerGroup", BrokerGroupFanOut.names(restored))
+                .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(restored))
                 .put("replaced", !replaced.isEmpty());
         progress.forEach(body.putArray(kind == Kind.TOPIC ? "consumerGroups" : "topics")::add);
         StringBuilder text = new StringBuilder(kind.label + " " + name + " was restored");
@@ -348,14 +353,16 @@ public record UndoDeletion(
                                 + " resolve each with 'argosy txn commit' or 'argosy txn rollback'");
             }
         }
-        return new ChangeResult(kind.json + "Undeleted", body, text.toString(), notes);
+        return new ChangeResult(kind.jsonName + "Undeleted", body, text.toString(), notes);
     }
 
     private static String messages(long number) {
         return TextFormatting.count(number, "message");
     }
 
-    private static long totalMessages(List<GroupResult<CurrentNameHolder>> others) {
-        return others.stream().mapToLong(other -> other.response().messages()).sum();
+    private static long totalMessages(List<GroupResult<ConflictingResource>> others) {
+        return others.stream()
+                .mapToLong(other -> other.response().messageCount())
+                .sum();
     }
 }

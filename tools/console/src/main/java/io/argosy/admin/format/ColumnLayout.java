@@ -6,8 +6,8 @@ package io.argosy.admin.format;
  *
  * @param position the 0-based position in the table, or negative to keep the declaration order
  * @param dropOrder the order in which columns are dropped, starting with 1; 0 for a column that is always shown
- * @param text whether the cells may be wrapped
- * @param handle whether the cell moves to its own line below the row if the table is too wide
+ * @param wrappable whether the cells may be wrapped
+ * @param overflowsToOwnLine whether the cell moves to its own line below the row if the table is too wide
  * @param hiddenIfEmpty whether the column is hidden if all its cells are empty
  * @param placeholder the text of a cell without a value
  * @param name whether numeric values are identifiers, and therefore left-aligned
@@ -15,8 +15,8 @@ package io.argosy.admin.format;
 public record ColumnLayout(
         int position,
         int dropOrder,
-        boolean text,
-        boolean handle,
+        boolean wrappable,
+        boolean overflowsToOwnLine,
         boolean hiddenIfEmpty,
         String placeholder,
         boolean name) {
@@ -30,18 +30,18 @@ public record ColumnLayout(
     public static final ColumnLayout NAME = new ColumnLayout(-1, 0, false, false, false, "", true);
 
     public ColumnLayout atPosition(int index) {
-        return new ColumnLayout(index, dropOrder, text, handle, hiddenIfEmpty, placeholder, name);
+        return new ColumnLayout(index, dropOrder, wrappable, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout dropOrder(int turn) {
-        return new ColumnLayout(position, turn, text, handle, hiddenIfEmpty, placeholder, name);
+        return new ColumnLayout(position, turn, wrappable, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout wrapped() {
-        return new ColumnLayout(position, dropOrder, true, handle, hiddenIfEmpty, placeholder, name);
+        return new ColumnLayout(position, dropOrder, true, overflowsToOwnLine, hiddenIfEmpty, placeholder, name);
     }
 
     public ColumnLayout withPlaceholder(String cell) {
-        return new ColumnLayout(position, dropOrder, text, handle, hiddenIfEmpty, cell, name);
+        return new ColumnLayout(position, dropOrder, wrappable, overflowsToOwnLine, hiddenIfEmpty, cell, name);
     }
 }

@@ -16,12 +16,12 @@ public final class JsonDocuments {
 
     private JsonDocuments() {}
 
-    public static ObjectNode object() {
+    public static ObjectNode newObject() {
         return MAPPER.createObjectNode();
     }
 
     /** Converts a string, number, boolean, JSON node or list into JSON. An instant becomes a string. */
-    static JsonNode tree(Object value) {
+    static JsonNode toTree(Object value) {
         if (value instanceof JsonNode node) {
             return node;
         }
@@ -31,13 +31,13 @@ public final class JsonDocuments {
     }
 
     public static ObjectNode listDocument(String kind, List<ObjectNode> items) {
-        ObjectNode document = document(kind + "List", object());
+        ObjectNode document = document(kind + "List", newObject());
         document.putArray("items").addAll(items);
         return document;
     }
 
     public static ObjectNode document(String kind, ObjectNode body) {
-        ObjectNode document = object().put("kind", kind).put("version", VERSION);
+        ObjectNode document = newObject().put("kind", kind).put("version", VERSION);
         document.setAll(body);
         return document;
     }

@@ -59,16 +59,16 @@ public final class OutputFields<T> {
     }
 
     public ObjectNode json(T item) {
-        return addTo(JsonDocuments.object(), item);
+        return addTo(JsonDocuments.newObject(), item);
     }
 
     public ObjectNode addTo(ObjectNode body, T item) {
         fields.forEach(field ->
-                optionalValue(field.value, item).ifPresent(value -> body.set(field.name, JsonDocuments.tree(value))));
+                optionalValue(field.value, item).ifPresent(value -> body.set(field.name, JsonDocuments.toTree(value))));
         return body;
     }
 
-    public ArrayNode array(Collection<? extends T> items) {
+    public ArrayNode toJsonArray(Collection<? extends T> items) {
         return JsonDocuments.MAPPER
                 .createArrayNode()
                 .addAll(items.stream().map(this::json).toList());
@@ -80,7 +80,7 @@ public final class OutputFields<T> {
         return items.stream()
                 .map(item -> shown.stream()
                         .map(column -> optionalValue(column.value, item)
-                                .map(OutputFields::cell)
+                                .map(OutputFields::formatCell)
                                 .orElse(column.layout.placeholder()))
                         .map(ControlCharEscaper::escape)
                         .toList())
@@ -108,7 +108,7 @@ public final class OutputFields<T> {
         return given instanceof Optional<?> optional ? optional : Optional.of(given);
     }
 
-    private static String cell(Object value) {
+    private static String formatCell(Object value) {
         return value instanceof Collection<?> many
                 ? many.stream().map(Object::toString).collect(Collectors.joining(", "))
                 : value.toString();

@@ -31,7 +31,7 @@ public final class TextFormatting {
     }
 
     /** Formats a number of bytes with a binary unit, such as "412GiB" or "1.5MiB". */
-    public static String size(long bytes) {
+    public static String formatSize(long bytes) {
         int power = Math.min(4, (63 - Long.numberOfLeadingZeros(Math.max(1, bytes))) / 10);
         double value = (double) bytes / (1L << (10 * power));
         return format(power > 0 && value < 10 ? "%.1f" : "%.0f", value)
@@ -39,7 +39,7 @@ public final class TextFormatting {
     }
 
     /** Formats a time span, rounded to seconds, minutes or hours. */
-    public static String timeSpan(double seconds) {
+    public static String formatTimeSpan(double seconds) {
         if (seconds >= 7_200) {
             return count(Math.round(seconds / 3_600), "hour");
         }
@@ -47,13 +47,13 @@ public final class TextFormatting {
     }
 
     /** Formats a rate, such as "30 messages per second" or "one message every 20 seconds". */
-    public static String messageRate(double perSecond) {
+    public static String formatMessageRate(double perSecond) {
         return perSecond > 0 && perSecond <= 0.5
-                ? "one message every " + timeSpan(1 / perSecond)
-                : rate(perSecond) + " messages per second";
+                ? "one message every " + formatTimeSpan(1 / perSecond)
+                : formatRate(perSecond) + " messages per second";
     }
 
-    public static String rate(double perSecond) {
+    public static String formatRate(double perSecond) {
         return perSecond > 0 && perSecond < 10 ? format("%.1f", perSecond) : number(Math.round(perSecond));
     }
 
@@ -63,12 +63,12 @@ public final class TextFormatting {
         boolean dash = false;
         for (String name : names) {
             dash |= name.startsWith("-");
-            words.append(' ').append(quoted(name));
+            words.append(' ').append(shellQuote(name));
         }
         return dash ? "--" + words : words.substring(1);
     }
 
-    private static String quoted(String word) {
+    private static String shellQuote(String word) {
         if (!word.matches("[\\w%.|-]+")) {
             return "'" + word.replace("'", "'\\''") + "'";
         }

@@ -18,35 +18,35 @@ public final class TextTable {
     public static final int UNLIMITED = 1_000_000;
 
     /** With {@link #UNLIMITED} width, a longer text shifts the rest of its own row instead of widening all rows. */
-    private static final int ALIGNED_TEXT_MAX = 100;
+    private static final int ALIGNED_TEXT_WIDTH_MAX = 100;
 
     private static final String COLUMN_GAP = "  ";
     /** The minimum width to which a text column shrinks on a narrow terminal. */
-    private static final int TEXT_COLUMNS_MIN = 20;
+    private static final int TEXT_WIDTH_MIN = 20;
 
     private static final Pattern NUMBER = Pattern.compile("-|\\d[\\d.,]*");
 
     /** @param index the position of the column's cell in each row */
-    private record Column(Heading heading, int index, boolean number, int width) {
+    private record Column(Heading heading, int index, boolean numeric, int width) {
 
         int widthMin() {
-            return heading.layout().text()
-                    ? Math.min(width, Math.max(TEXT_COLUMNS_MIN, TextTable.width(heading.title())))
+            return heading.layout().wrappable()
+                    ? Math.min(width, Math.max(TEXT_WIDTH_MIN, TextTable.width(heading.title())))
                     : width;
         }
 
         Column withWidth(int columns) {
-            return new Column(heading, index, number, columns);
+            return new Column(heading, index, numeric, columns);
         }
     }
 
-    private final int columnsMax;
+    private final int widthMax;
     private final List<Column> columns = new ArrayList<>();
     /** The column, such as a long ID, that is printed below each row because the table is too wide. */
     private Optional<Column> overflowColumn = Optional.empty();
 
-    private TextTable(List<Heading> headings, List<List<String>> rows, int columnsMax) {
-        this.columnsMax = columnsMax;
+    private TextTable(List<Heading> headings, List<List<String>> rows, int widthMax) {
+        this.widthMax = widthMax;
         for (int i = 0; i < headings.size(); i++) {
             Heading heading = headings.get(i);
             int width = width(heading.title());
@@ -54,7 +54,7 @@ public final class TextTable {
             boolean empty = true;
             for (List<String> row : rows) {
                 String cell = row.get(i);
-                if (columnsMax != UNLIMITED || !heading.layout().text() || width(cell) <= ALIGNED_TEXT_MAX) {
+                if (widthMax != UNLIMITED || !heading.layout().wrappable() || width(cell) <= ALIGNED_TEXT_WIDTH_MAX) {
                     width = Math.max(width, width(cell));
                 }
                 number &= NUMBER.matcher(cell).matches();
@@ -83,7 +83,7 @@ public final class TextTable {
     private void fitToWidth() {
         if (isTooWide()) {
             overflowColumn = columns.stream()
-                    .filter(column -> column.heading.layout().handle())
+                    .filter(column -> column.heading.layout().overflowsToOwnLine())
                     .findFirst();
             overflowColumn.ifPresent(columns::remove);
         }
@@ -101,10 +101,10 @@ public final class TextTable {
     }
 
     private boolean isTooWide() {
-        return total(Column::widthMin) > columnsMax;
+        return totalWidth(Column::widthMin) > widthMax;
     }
 
-    private int total(ToIntFunction<Column> width) {
+    private int totalWidth(ToIntFunction<Column> width) {
         return columns.stream().mapToInt(width).sum() + COLUMN_GAP.length() * (columns.size() - 1);
     }
 
@@ -113,7 +113,7 @@ public final class TextTable {
      * all such columns are at their minimum width.
      */
     private void shrinkTextColumns() {
-        for (int total = total(Column::width); total > columnsMax; total--) {
+        for (int total = totalWidth(Column::width); total > widthMax; total--) {
             Optional<Column> widest = columns.stream()
                     .filter(column -> column.width > column.widthMin())
                     .max(Comparator.comparingInt(Column::width));
@@ -128,7 +128,7 @@ public final class TextTable {
         List<List<String>> cells = new ArrayList<>();
         int lines = 1;
         for (Column column : columns) {
-            List<String> cell = wrap(row.get(column.index), columnsMax == UNLIMITED ? UNLIMITED : column.width);
+            List<String> cell = wrap(row.get(column.index), widthMax == UNLIMITED ? UNLIMITED : column.width);
             cells.add(cell);
             lines = Math.max(lines, cell.size());
         }
@@ -137,7 +137,8 @@ public final class TextTable {
             for (int i = 0; i < cells.size(); i++) {
                 String part = at < cells.get(i).size() ? cells.get(i).get(at) : "";
                 String space = " ".repeat(Math.max(0, columns.get(i).width - width(part)));
-                line.append(columns.get(i).number ? space + part : part + space).append(COLUMN_GAP);
+                line.append(columns.get(i).numeric ? space + part : part + space)
+                        .append(COLUMN_GAP);
             }
             text.append(line.toString().stripTrailing()).append(System.lineSeparator());
         }

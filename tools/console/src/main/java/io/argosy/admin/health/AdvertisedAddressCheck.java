@@ -32,14 +32,15 @@ public final class AdvertisedAddressCheck {
                 && replica.replica().connected()
                 && replica.unresponsiveMillis(observed).isEmpty()
                 && replica.status()
-                        .map(status ->
-                                status.getLeaderId() != 0 && !status.hasCatchup() && !NoLeaderDiagnosis.isEmpty(status))
+                        .map(status -> status.getLeaderId() != 0
+                                && !status.hasCatchup()
+                                && !NoLeaderDiagnosis.isUninitialized(status))
                         .orElse(true);
     }
 
     private static Optional<HealthIssue> issue(ObservedReplica observed) {
         String address = observed.replica().clientAddress();
-        return ConnectionFailureProbe.problem(address)
+        return ConnectionFailureProbe.unreachableReason(address)
                 .map(reason -> new HealthIssue(
                         HealthIssueKind.ADDRESS_UNREACHABLE,
                         observed.name(),
@@ -48,6 +49,6 @@ public final class AdvertisedAddressCheck {
                                 + reason + ".",
                         "If clients cannot reach that address either, correct advertisedClientAddress in the"
                                 + " replica's configuration.",
-                        JsonDocuments.object().put("address", address)));
+                        JsonDocuments.newObject().put("address", address)));
     }
 }

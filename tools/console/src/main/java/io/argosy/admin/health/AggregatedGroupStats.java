@@ -23,13 +23,13 @@ import java.util.stream.Collectors;
  *
  * @param hasStats whether all broker groups reported statistics
  * @param counters the cumulative message counts by broker group and topic; empty unless {@code hasStats}
- * @param unread the backlog in all topics
- * @param subscribed the backlog in the topics that are not in {@code abandonedTopics}
+ * @param totalBacklog the backlog in all topics
+ * @param subscribedBacklog the backlog in the topics that are not in {@code abandonedTopics}
  * @param abandonedTopics the topics with lag to which no connected consumer subscribes; empty if there are no consumers
  * @param backoffByTopic the topics whose delivery is throttled because every delivery fails; empty if there are no consumers
- * @param failingByTopic the number of messages being retried, by topic
+ * @param failingMessagesByTopic the number of messages being retried, by topic
  * @param retries the pending retries of remoting consumers, from all topics; empty if unknown
- * @param withoutFilter the number of undelivered messages in each topic where some filter is used only by offline
+ * @param offlineFilterBacklogByTopic the number of undelivered messages in each topic where some filter is used only by offline
  *     consumers
  * @param conflicts the conflicting subscriptions or client IDs among consumers that use RocketMQ's remoting protocol
  */
@@ -37,14 +37,14 @@ public record AggregatedGroupStats(
         boolean hasStats,
         Optional<PausedGroup> pause,
         Map<String, MessageCounts> counters,
-        Backlog unread,
-        Backlog subscribed,
+        Backlog totalBacklog,
+        Backlog subscribedBacklog,
         Map<String, Backlog> abandonedTopics,
         Map<String, FailureBackoff> backoffByTopic,
-        Map<String, Long> failingByTopic,
+        Map<String, Long> failingMessagesByTopic,
         Optional<RetryBacklog> retries,
-        Map<String, Long> withoutFilter,
-        int clients,
+        Map<String, Long> offlineFilterBacklogByTopic,
+        int clientCount,
         List<RefusedFilter> rejectedFilters,
         List<MemberConflict> conflicts) {
 
@@ -52,7 +52,7 @@ public record AggregatedGroupStats(
      * The age in seconds that a message must reach before it is reported as waiting for an offline consumer. A younger
      * message is probably about to be delivered.
      */
-    private static final double REPORT_AGE_SECONDS = 2;
+    private static final double OFFLINE_BACKLOG_THRESHOLD_SECONDS = 2;
 
     /**
      * The cumulative message counts of a consumer group in one topic. The difference between two samples gives the
@@ -76,9 +76,9 @@ public record AggregatedGroupStats(
     /**
      * A period in which every delivery from a topic to a consumer group fails, so that the broker throttles delivery.
      *
-     * @param rejected true if the last delivery was negatively acknowledged, false if it timed out
+     * @param lastDeliveryNacked true if the last delivery was negatively acknowledged, false if it timed out
      */
-    public record FailureBackoff(Instant since, boolean rejected) {
+    public record FailureBackoff(Instant since, boolean lastDeliveryNacked) {
 
         /**
          * Returns the period in which every delivery from a topic to the consumer group has been failing. If several
@@ -88,7 +88,7 @@ public record AggregatedGroupStats(
         public static Optional<FailureBackoff> of(List<TopicLag> parts) {
             return parts.stream()
                     .flatMap(part -> part
-                            .allFailSince()
+                            .allDeliveriesFailingSince()
                             .map(since ->
                                     new FailureBackoff(since, part.figures().getAllFailRefused()))
                             .stream())
@@ -99,13 +99,16 @@ public record AggregatedGroupStats(
     /**
      * The messages that a consumer group has not acknowledged.
      *
-     * @param seconds the age of the oldest such message
+     * @param oldestAgeSeconds the age of the oldest such message
      * @param inFlight how many of them have been delivered
      */
-    public record Backlog(long lag, double seconds, long inFlight) {
+    public record Backlog(long lag, double oldestAgeSeconds, long inFlight) {
 
         public static Backlog of(List<TopicLag> parts) {
-            double seconds = parts.stream().mapToDouble(TopicLag::seconds).max().orElse(0);
+            double seconds = parts.stream()
+                    .mapToDouble(TopicLag::oldestUnreadAgeSeconds)
+                    .max()
+                    .orElse(0);
             return new Backlog(
                     sum(parts, GroupTopicFigures::getLag), seconds, sum(parts, GroupTopicFigures::getInFlight));
         }
@@ -117,7 +120,7 @@ public record AggregatedGroupStats(
     }
 
     /** Aggregates a consumer group's statistics over all broker groups, counting only the given topic. */
-    public static AggregatedGroupStats inTopic(List<GroupStatsSample> rows, String topic) {
+    public static AggregatedGroupStats forTopic(List<GroupStatsSample> rows, String topic) {
         List<GroupStatsSample> reading = rows.stream()
                 .filter(row -> row.group().figures().isEmpty()
                         || row.figures().getTopicsList().contains(topic))
@@ -140,7 +143,7 @@ public record AggregatedGroupStats(
         Map<String, Long> withoutFilter = new LinkedHashMap<>();
         List<TopicLag> subscribed = new ArrayList<>();
         List<TopicLag> topics =
-                rows.stream().flatMap(row -> row.byTopic().stream()).toList();
+                rows.stream().flatMap(row -> row.lagByTopic().stream()).toList();
         groupBy(topics, part -> part.figures().getTopic()).forEach((topic, parts) -> {
             Backlog unread = Backlog.of(parts);
             boolean isRead = parts.stream().anyMatch(part -> part.figures().getSubscribed());
@@ -156,12 +159,12 @@ public record AggregatedGroupStats(
             }
             if (clients > 0
                     && sum(parts, GroupTopicFigures::getAbsentFilters) > 0
-                    && unread.seconds >= REPORT_AGE_SECONDS) {
+                    && unread.oldestAgeSeconds >= OFFLINE_BACKLOG_THRESHOLD_SECONDS) {
                 withoutFilter.put(topic, unread.lag - unread.inFlight);
             }
         });
         // Older brokers report no per-topic statistics, so use their total over all topics.
-        rows.stream().filter(row -> row.byTopic().isEmpty()).forEach(row -> subscribed.add(row.total()));
+        rows.stream().filter(row -> row.lagByTopic().isEmpty()).forEach(row -> subscribed.add(row.totalLag()));
         boolean hasStats = exact
                 && !rows.isEmpty()
                 && rows.stream().allMatch(row -> row.group().figures().isPresent());
@@ -169,7 +172,7 @@ public record AggregatedGroupStats(
                 hasStats,
                 rows.stream().flatMap(row -> row.group().pause().stream()).findFirst(),
                 hasStats ? counters(rows) : Map.of(),
-                Backlog.of(rows.stream().map(GroupStatsSample::total).toList()),
+                Backlog.of(rows.stream().map(GroupStatsSample::totalLag).toList()),
                 Backlog.of(subscribed),
                 left,
                 backoffByTopic,
@@ -211,9 +214,9 @@ public record AggregatedGroupStats(
     private static Map<String, MessageCounts> counters(List<GroupStatsSample> rows) {
         Map<String, MessageCounts> counters = new LinkedHashMap<>();
         for (GroupStatsSample row : rows) {
-            List<TopicLag> topics = row.byTopic();
+            List<TopicLag> topics = row.lagByTopic();
             for (TopicLag part :
-                    !topics.isEmpty() && topics.get(0).figures().hasDone() ? topics : List.of(row.total())) {
+                    !topics.isEmpty() && topics.get(0).figures().hasDone() ? topics : List.of(row.totalLag())) {
                 counters.put(row.brokerGroup() + " " + part.figures().getTopic(), MessageCounts.of(part));
             }
         }

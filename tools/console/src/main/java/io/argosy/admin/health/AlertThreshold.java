@@ -39,18 +39,18 @@ public enum AlertThreshold {
     private final double value;
 
     @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
-    private final List<String> alerts;
+    private final List<String> alertNames;
 
-    AlertThreshold(double value, String... alerts) {
+    AlertThreshold(double value, String... alertNames) {
         this.value = value;
-        this.alerts = List.of(alerts);
+        this.alertNames = List.of(alertNames);
     }
 
     public double value() {
         return value;
     }
 
-    public List<String> alerts() {
-        return alerts;
+    public List<String> alertNames() {
+        return alertNames;
     }
 }

@@ -49,7 +49,7 @@ final class BackupIssues {
             issues.add(new HealthIssue(
                             HealthIssueKind.BACKUP_LAGS,
                             group,
-                            subject + " is " + TextFormatting.timeSpan(lagSeconds) + " behind: "
+                            subject + " is " + TextFormatting.formatTimeSpan(lagSeconds) + " behind: "
                                     + (backup.getProblem().isEmpty()
                                             ? "check the speed of the store and backup.bytesPerSecond"
                                             : backup.getProblem()))
@@ -84,7 +84,7 @@ final class BackupIssues {
 
     private static HealthIssue gapIssue(String group, String subject, BackupGap gap) {
         String from = Instant.ofEpochMilli(gap.getFromMillis()).toString();
-        var figures = JsonDocuments.object().put("from", from);
+        var figures = JsonDocuments.newObject().put("from", from);
         String until = "";
         if (gap.getUntilMillis() != 0) {
             figures.put("until", Instant.ofEpochMilli(gap.getUntilMillis()).toString());

@@ -53,13 +53,14 @@ public record ClusterHealth(List<HealthIssue> issues) {
         }
         ClusterSecretCheck secrets = new ClusterSecretCheck(observed);
         TlsHealthCheck encryption = new TlsHealthCheck(observed);
-        add(issues, HealthIssueKind.SECRETS_DIFFER, secrets.problems());
-        add(issues, HealthIssueKind.NAME_SERVER_MISSING, nameServerNotes(observed));
-        add(issues, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificateNotes());
-        add(issues, HealthIssueKind.UNPROTECTED, permissionNotes(observed));
-        add(issues, HealthIssueKind.UNPROTECTED, encryption.plaintextNotes());
-        add(issues, HealthIssueKind.UNPROTECTED, secrets.notes());
-        cluster.groups().forEach(group -> add(issues, HealthIssueKind.UNPROTECTED, replicaCountNotes(group, observed)));
+        addIssues(issues, HealthIssueKind.SECRETS_DIFFER, secrets.problems());
+        addIssues(issues, HealthIssueKind.NAME_SERVER_MISSING, nameServerNotes(observed));
+        addIssues(issues, HealthIssueKind.CERTIFICATE_ENDS, encryption.certificateNotes());
+        addIssues(issues, HealthIssueKind.UNPROTECTED, permissionNotes(observed));
+        addIssues(issues, HealthIssueKind.UNPROTECTED, encryption.plaintextNotes());
+        addIssues(issues, HealthIssueKind.UNPROTECTED, secrets.notes());
+        cluster.groups()
+                .forEach(group -> addIssues(issues, HealthIssueKind.UNPROTECTED, replicaCountNotes(group, observed)));
         return new ClusterHealth(issues);
     }
 
@@ -78,7 +79,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
     }
 
     /** Adds an issue without a subject for each line. The lines name the affected servers themselves. */
-    private static void add(List<HealthIssue> issues, HealthIssueKind kind, List<String> lines) {
+    private static void addIssues(List<HealthIssue> issues, HealthIssueKind kind, List<String> lines) {
         lines.forEach(line -> issues.add(new HealthIssue(kind, "", line)));
     }
 
@@ -92,7 +93,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
     public List<String> problems() {
         return issues.stream()
                 .filter(issue -> issue.kind().affectsExitCode())
-                .map(HealthIssue::line)
+                .map(HealthIssue::formatLine)
                 .toList();
     }
 
@@ -101,7 +102,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         List<HealthIssue> shown = HealthIssue.limitForDisplay(issues);
         List<String> notes = shown.stream()
                 .filter(issue -> !issue.kind().affectsExitCode())
-                .map(HealthIssue::line)
+                .map(HealthIssue::formatLine)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (shown.size() < issues.size()) {
             notes.add((issues.size() - shown.size())
@@ -173,7 +174,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         Map<String, List<String>> unreachable = new TreeMap<>();
         for (ObservedReplica replica : observed) {
             replica.status().stream()
-                    .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
+                    .filter(status -> !NoLeaderDiagnosis.isUninitialized(status))
                     .flatMap(status -> status.getNameServersList().stream())
                     .filter(server ->
                             server.getState().equals("UNREACHABLE") && !ClusterSecretCheck.rejectsSecret(server))
@@ -181,7 +182,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
                         unreachable
                                 .computeIfAbsent(server.getAddress(), address -> new ArrayList<>())
                                 .add(replica.name());
-                        PeerCertificateError.problem(server.getDetail())
+                        PeerCertificateError.describeCertificateProblem(server.getDetail())
                                 .ifPresent(reason -> certificates.put(server.getAddress(), reason));
                     });
         }
@@ -207,7 +208,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
             return Optional.of(replica.issue(
                     HealthIssueKind.REPLICA_DOWN,
                     " shut itself down "
-                            + TextFormatting.timeSpan(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
+                            + TextFormatting.formatTimeSpan(stopped.get().getAgeMillis() / 1e3) + " ago, exit code "
                             + stopped.get().getExitCode() + ": " + stopped.get().getReason() + ". Start it again"));
         }
         Optional<Long> silence = replica.unresponsiveMillis(observed);
@@ -232,11 +233,13 @@ public record ClusterHealth(List<HealthIssue> issues) {
                         .isEmpty())
                 .count();
         long spare = Math.max(0, answering - (voters.size() / 2 + 1));
-        ObjectNode figures = JsonDocuments.object().put("silentMillis", millis).put("spare", spare);
+        ObjectNode figures =
+                JsonDocuments.newObject().put("silentMillis", millis).put("spare", spare);
         return new HealthIssue(
                 HealthIssueKind.REPLICA_DOWN,
                 observed.name(),
-                "replica " + observed.name() + " has been unresponsive for " + TextFormatting.timeSpan(millis / 1e3)
+                "replica " + observed.name() + " has been unresponsive for "
+                        + TextFormatting.formatTimeSpan(millis / 1e3)
                         + ". No data is lost; "
                         + (spare == 0
                                 ? "if one more replica fails, writes stop."
@@ -279,7 +282,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
     private static Optional<String> catchUpText(
             ObservedReplica replica, DescribeReplicaResponse status, List<ObservedReplica> observed) {
         if (status.hasCatchup()) {
-            return Optional.of(" is fetching " + progress(status.getCatchup()));
+            return Optional.of(" is fetching " + formatCatchUpProgress(status.getCatchup()));
         }
         if (status.getHollow() && status.getDamageCount() == 0) {
             return Optional.of(" is missing the log before entry " + status.getFirstIndex());
@@ -306,7 +309,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         if (Math.abs(aheadMillis) / 1e3 <= AlertThreshold.CLOCK_SECONDS.value()) {
             return Optional.empty();
         }
-        String off = "the clock of its machine is " + TextFormatting.timeSpan(Math.abs(aheadMillis) / 1e3)
+        String off = "the clock of its machine is " + TextFormatting.formatTimeSpan(Math.abs(aheadMillis) / 1e3)
                 + (aheadMillis > 0 ? " ahead of " : " behind ");
         return Optional.of(
                 status.getClocksCompared() > 2
@@ -350,7 +353,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         String has = "broker group " + group.name() + " has ";
         if (responses.stream().allMatch(status -> status.getLeaderId() == 0)) {
             Optional<String> lacks = NoLeaderDiagnosis.mostReliableStatus(responses)
-                    .map(knowing -> has + NoLeaderDiagnosis.problem(knowing, responses));
+                    .map(knowing -> has + NoLeaderDiagnosis.explainMissingLeader(knowing, responses));
             if (lacks.isPresent()) {
                 return lacks;
             }
@@ -358,7 +361,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         return group.leaderId().isEmpty() ? Optional.of(has + "no leader") : Optional.empty();
     }
 
-    private static String progress(Catchup catchup) {
+    private static String formatCatchUpProgress(Catchup catchup) {
         String of = catchup.getTotalBytes() > 0 ? " of " + catchup.getTotalBytes() : "";
         return catchup.getWhat() + " from replica " + catchup.getFromReplica() + ": " + catchup.getDoneBytes() + of
                 + " bytes";

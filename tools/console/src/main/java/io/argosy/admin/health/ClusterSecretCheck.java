@@ -30,8 +30,8 @@ public final class ClusterSecretCheck {
     ClusterSecretCheck(List<ObservedReplica> observed) {
         for (ObservedReplica replica : observed) {
             replica.status().ifPresent(status -> {
-                put("replica " + replica.name(), status.getEncryption().getClusterSecretsList());
-                status.getNameServersList().forEach(this::put);
+                addServer("replica " + replica.name(), status.getEncryption().getClusterSecretsList());
+                status.getNameServersList().forEach(this::addServer);
                 if (status.getEncryption().getUsersLocked()) {
                     replicasUnableToDecrypt.add(replica.name());
                 }
@@ -40,16 +40,16 @@ public final class ClusterSecretCheck {
         rejectingServers.removeAll(secretIdsByServer.keySet());
     }
 
-    private void put(NameServerInfo server) {
+    private void addServer(NameServerInfo server) {
         String name = "name server " + server.getAddress();
         if (server.getState().equals("REGISTERED")) {
-            put(name, server.getEncryption().getClusterSecretsList());
+            addServer(name, server.getEncryption().getClusterSecretsList());
         } else if (rejectsSecret(server)) {
             rejectingServers.add(name);
         }
     }
 
-    private void put(String name, List<ByteString> secrets) {
+    private void addServer(String name, List<ByteString> secrets) {
         if (!secrets.isEmpty()) {
             secretIdsByServer.put(name, secrets);
         }
@@ -60,7 +60,8 @@ public final class ClusterSecretCheck {
         // name server, the detail text starts with the gRPC status code of that failure.
         return server.getState().equals("UNREACHABLE")
                 && server.getDetail().startsWith("UNAUTHENTICATED")
-                && PeerCertificateError.problem(server.getDetail()).isEmpty();
+                && PeerCertificateError.describeCertificateProblem(server.getDetail())
+                        .isEmpty();
     }
 
     public List<String> problems() {

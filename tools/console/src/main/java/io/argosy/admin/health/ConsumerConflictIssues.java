@@ -23,8 +23,10 @@ public final class ConsumerConflictIssues {
         String detail = conflict.getDetail();
         String otherClient = conflict.getOtherClientId();
         String otherDetail = conflict.getOtherDetail();
-        ObjectNode figures =
-                JsonDocuments.object().put("topic", topic).put("client", client).put("detail", detail);
+        ObjectNode figures = JsonDocuments.newObject()
+                .put("topic", topic)
+                .put("client", client)
+                .put("detail", detail);
         figures.put("otherClient", otherClient).put("otherDetail", otherDetail);
         return switch (conflict.getKind()) {
             case SAME_CLIENT_ID ->

@@ -32,19 +32,19 @@ public enum ConsumerGroupHealth {
     /** The consumer group keeps up, except in a topic to which its consumers no longer subscribe. */
     LEFT_TOPIC;
 
-    private static final double LAGGING_SECONDS = 10;
+    private static final double LAG_THRESHOLD_SECONDS = 10;
 
     /** Messages that are still being processed count as lag only once the oldest has this age. */
-    private static final double PROCESSING_SECONDS = 300;
+    private static final double PROCESSING_GRACE_SECONDS = 300;
 
     /**
      * The most messages that one consumer is assumed to process at the same time. A push consumer may hold hundreds
      * more, but those are only prefetched.
      */
-    static final int PROCESSING_MAX = 32;
+    static final int CONCURRENT_MESSAGES_PER_CONSUMER_MAX = 32;
 
     /** The time without an acknowledgement after which a consumer group counts as stalled. */
-    private static final double STALL_SECONDS = 55;
+    private static final double STALL_THRESHOLD_SECONDS = 55;
 
     /** The consumption and arrival rates are equal if they differ by less than this fraction of the arrival rate. */
     private static final double RATE_TOLERANCE = 0.02;
@@ -62,11 +62,12 @@ public enum ConsumerGroupHealth {
         if (!stats.backoffByTopic().isEmpty()) {
             return ALL_FAIL;
         }
-        Backlog backlog = stats.subscribed();
-        if (backlog.seconds() < (isProcessing(measurements) ? PROCESSING_SECONDS : LAGGING_SECONDS)) {
+        Backlog backlog = stats.subscribedBacklog();
+        if (backlog.oldestAgeSeconds()
+                < (isProcessing(measurements) ? PROCESSING_GRACE_SECONDS : LAG_THRESHOLD_SECONDS)) {
             return stateWithoutLag(stats);
         }
-        if (stats.clients() == 0) {
+        if (stats.clientCount() == 0) {
             return NO_CONSUMER;
         }
         if (measurements.consumeRate().isEmpty() || measurements.arrivalRate().isEmpty()) {
@@ -75,7 +76,7 @@ public enum ConsumerGroupHealth {
         double consumeRate = measurements.consumeRate().getAsDouble();
         double arrivalRate = measurements.arrivalRate().getAsDouble();
         if (consumeRate == 0) {
-            return backlog.lag() > backlog.inFlight() && measurements.measuredSeconds() >= STALL_SECONDS
+            return backlog.lag() > backlog.inFlight() && measurements.measuredSeconds() >= STALL_THRESHOLD_SECONDS
                     ? STANDS
                     : LATE;
         }
@@ -85,16 +86,16 @@ public enum ConsumerGroupHealth {
 
     /**
      * Returns whether the consumer group's lag is just work in progress. That requires all unacknowledged messages to
-     * be in flight. At the current rate, they must also be finished within {@link #PROCESSING_SECONDS}.
+     * be in flight. At the current rate, they must also be finished within {@link #PROCESSING_GRACE_SECONDS}.
      */
     private static boolean isProcessing(GroupMeasurements measurements) {
-        Backlog backlog = measurements.stats().subscribed();
+        Backlog backlog = measurements.stats().subscribedBacklog();
         double consumeRate = measurements.consumeRate().orElse(0);
         return backlog.lag() <= backlog.inFlight()
                 && backlog.lag()
-                        <= (long) PROCESSING_MAX
-                                * Math.max(1, measurements.stats().clients())
-                && (consumeRate == 0 || backlog.lag() / consumeRate < PROCESSING_SECONDS);
+                        <= (long) CONCURRENT_MESSAGES_PER_CONSUMER_MAX
+                                * Math.max(1, measurements.stats().clientCount())
+                && (consumeRate == 0 || backlog.lag() / consumeRate < PROCESSING_GRACE_SECONDS);
     }
 
     private static ConsumerGroupHealth stateWithoutLag(AggregatedGroupStats stats) {
@@ -103,14 +104,14 @@ public enum ConsumerGroupHealth {
         }
         if (stats.conflicts().stream()
                 .flatMap(conflict -> ConsumerConflictIssues.of("", conflict).stream())
-                .anyMatch(issue -> issue.kind().level() == HealthIssueKind.Severity.WRONG)) {
+                .anyMatch(issue -> issue.kind().severity() == HealthIssueKind.Severity.WRONG)) {
             return CONFLICT;
         }
-        if (!stats.failingByTopic().isEmpty()
+        if (!stats.failingMessagesByTopic().isEmpty()
                 || stats.retries().filter(RetryBacklog::hasMessages).isPresent()) {
             return FAILING;
         }
-        if (!stats.withoutFilter().isEmpty()) {
+        if (!stats.offlineFilterBacklogByTopic().isEmpty()) {
             return ABSENT_FILTER;
         }
         return stats.abandonedTopics().isEmpty() ? KEEPS : LEFT_TOPIC;

@@ -1,10 +1,10 @@
 package io.argosy.admin.health;
 
 import static io.argosy.admin.format.TextFormatting.count;
-import static io.argosy.admin.format.TextFormatting.messageRate;
+import static io.argosy.admin.format.TextFormatting.formatMessageRate;
+import static io.argosy.admin.format.TextFormatting.formatRate;
+import static io.argosy.admin.format.TextFormatting.formatTimeSpan;
 import static io.argosy.admin.format.TextFormatting.number;
-import static io.argosy.admin.format.TextFormatting.rate;
-import static io.argosy.admin.format.TextFormatting.timeSpan;
 import static io.argosy.admin.format.TextFormatting.trailingArgs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  */
 public final class ConsumerGroupHealthRules {
 
-    private static final int FAILING_MAX = 3;
+    private static final int FAILURES_SHOWN_MAX = 3;
 
     private final GroupMeasurements measurements;
     private final AggregatedGroupStats stats;
@@ -77,7 +77,7 @@ public final class ConsumerGroupHealthRules {
         var own = deadLetters.stream().filter(totals -> totals.group().equals(measurements.name()));
         all.addAll(of(List.of(), own.toList()));
         return all.isEmpty()
-                ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", details()))
+                ? List.of(rules.issue(HealthIssueKind.KEEPS, "The consumer group is keeping up.", "", issueDetails()))
                 : all;
     }
 
@@ -87,7 +87,9 @@ public final class ConsumerGroupHealthRules {
         stats.backoffByTopic().forEach((topic, backoff) -> issues.add(backoffIssue(topic, backoff)));
         // Also take rejected filters from the consumer group's description, because older brokers omit them from its
         // statistics.
-        Stream.concat(stats.rejectedFilters().stream(), fromDescription(DescribeGroupResponse::getRefusedFiltersList))
+        Stream.concat(
+                        stats.rejectedFilters().stream(),
+                        itemsOfGroupDescription(DescribeGroupResponse::getRefusedFiltersList))
                 .map(this::rejectedFilterIssue)
                 .distinct()
                 .forEach(issues::add);
@@ -95,24 +97,26 @@ public final class ConsumerGroupHealthRules {
                 .forEach(conflict ->
                         ConsumerConflictIssues.of(measurements.name(), conflict).ifPresent(issues::add));
         retryDetails(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
-                .limit(FAILING_MAX)
-                .forEach(counted -> issues.add(failure(counted)));
+                .limit(FAILURES_SHOWN_MAX)
+                .forEach(counted -> issues.add(failureReasonIssue(counted)));
         retryDetails(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
-                .limit(FAILING_MAX)
-                .forEach(message -> issues.add(failingIssue(message)));
+                .limit(FAILURES_SHOWN_MAX)
+                .forEach(message -> issues.add(failingMessagesIssue(message)));
         if (measurements.description().stream()
                 .allMatch(group -> group.getFailuresCount() + group.getFailingCount() == 0)) {
-            stats.failingByTopic().forEach((topic, messages) -> issues.add(failingIssue(topic, messages)));
+            stats.failingMessagesByTopic()
+                    .forEach((topic, messages) -> issues.add(failingMessagesIssue(topic, messages)));
         }
         stats.retries()
                 .filter(RetryBacklog::hasMessages)
                 .map(this::pendingRetriesIssue)
                 .ifPresent(issues::add);
-        fromDescription(DescribeGroupResponse::getAbsentFiltersList)
+        itemsOfGroupDescription(DescribeGroupResponse::getAbsentFiltersList)
                 .filter(filter -> filter.getMessages() > 0 || filter.getMore())
                 .forEach(filter -> issues.add(offlineFilterIssue(filter)));
         if (measurements.description().isEmpty()) {
-            stats.withoutFilter().forEach((topic, messages) -> issues.add(offlineFilterIssue(topic, messages)));
+            stats.offlineFilterBacklogByTopic()
+                    .forEach((topic, messages) -> issues.add(offlineFilterIssue(topic, messages)));
         }
         stats.abandonedTopics().forEach((topic, unread) -> issues.add(abandonedTopicIssue(topic, unread)));
         // List a pause first, because it explains the other issues.
@@ -121,18 +125,19 @@ public final class ConsumerGroupHealthRules {
         return issues;
     }
 
-    private <T> Stream<T> fromDescription(Function<DescribeGroupResponse, List<T>> list) {
+    private <T> Stream<T> itemsOfGroupDescription(Function<DescribeGroupResponse, List<T>> list) {
         return measurements.description().map(list).orElse(List.of()).stream();
     }
 
     /** Returns details of retried messages, except for topics in backoff, which get their own issue. */
     private <T> Stream<T> retryDetails(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
-        return fromDescription(list).filter(each -> !stats.backoffByTopic().containsKey(topic.apply(each)));
+        return itemsOfGroupDescription(list)
+                .filter(each -> !stats.backoffByTopic().containsKey(topic.apply(each)));
     }
 
     private HealthIssue backoffIssue(String topic, AggregatedGroupStats.FailureBackoff backoff) {
         String since = backoff.since().truncatedTo(ChronoUnit.SECONDS).toString();
-        String failure = fromDescription(DescribeGroupResponse::getFailuresList)
+        String failure = itemsOfGroupDescription(DescribeGroupResponse::getFailuresList)
                 .filter(counted -> counted.getTopic().equals(topic))
                 .map(counted -> counted.getFailure())
                 .findFirst()
@@ -140,21 +145,23 @@ public final class ConsumerGroupHealthRules {
         return issue(
                 HealthIssueKind.ALL_FAIL,
                 "All deliveries from " + topic + " have failed since " + since
-                        + (backoff.rejected() ? "" : ": not acknowledged in time")
+                        + (backoff.lastDeliveryNacked() ? "" : ": not acknowledged in time")
                         + ". The broker delivers one message every 10 s until a delivery succeeds."
                         + " No messages are lost within the retention period."
                         + (failure.isEmpty() ? "" : " Most frequent error: " + failure),
                 "Check the dependencies of the application, such as a database or another service."
-                        + (backoff.rejected() ? "" : " Also check whether processing exceeds the invisible duration.")
+                        + (backoff.lastDeliveryNacked()
+                                ? ""
+                                : " Also check whether processing exceeds the invisible duration.")
                         + " If the messages themselves are bad, move each to the dead-letter queue with"
                         + " 'argosy dlq move', or turn off the backoff with"
                         + " 'argosy group alter --if-all-fail continue " + trailingArgs(measurements.name()) + "'."
                         + " If the outage may outlast the retention period, extend it:"
                         + " argosy topic alter --retention DURATION " + trailingArgs(topic),
-                details()
+                issueDetails()
                         .put("topic", topic)
                         .put("since", since)
-                        .put("refused", backoff.rejected())
+                        .put("refused", backoff.lastDeliveryNacked())
                         .put("failure", failure));
     }
 
@@ -177,12 +184,13 @@ public final class ConsumerGroupHealthRules {
 
     /** Builds a health issue whose description starts with the consumer group's lag. */
     private HealthIssue lagIssue(HealthIssueKind kind, String description, String next, ObjectNode details) {
-        Backlog backlog = stats.subscribed();
+        Backlog backlog = stats.subscribedBacklog();
         String text = "The lag is " + count(backlog.lag(), "message") + ", and the oldest is "
-                + timeSpan(backlog.seconds()) + " old." + (description.isEmpty() ? "" : " " + description);
-        details.put("lag", backlog.lag()).put("lagSeconds", backlog.seconds());
+                + formatTimeSpan(backlog.oldestAgeSeconds()) + " old."
+                + (description.isEmpty() ? "" : " " + description);
+        details.put("lag", backlog.lag()).put("lagSeconds", backlog.oldestAgeSeconds());
         return measurements
-                .backlogHolder()
+                .consumerHoldingMostBacklog()
                 .map(holder -> issue(
                         kind,
                         text + " Consumer " + holder.clientId() + " holds " + count(holder.messages(), "message")
@@ -200,17 +208,17 @@ public final class ConsumerGroupHealthRules {
                 "The consumer group is paused until " + until
                         + (pause.getReason().isEmpty() ? "." : ": " + pause.getReason() + "."),
                 "To resume now: argosy group resume " + trailingArgs(measurements.name()),
-                details().put("until", until).put("reason", pause.getReason()));
+                issueDetails().put("until", until).put("reason", pause.getReason()));
     }
 
     private HealthIssue noConsumerIssue() {
-        ObjectNode details = details();
+        ObjectNode details = issueDetails();
         String left = "";
         if (!measurements.disconnected().isEmpty()) {
             DisconnectedConsumer last = measurements.disconnected().get(0);
             details.put("client", last.clientId())
                     .put("at", last.disconnectedAt().toString());
-            left = " The last consumer, " + last.clientId() + ", disconnected at " + time(last) + ".";
+            left = " The last consumer, " + last.clientId() + ", disconnected at " + formatDisconnectTime(last) + ".";
         }
         return lagIssue(
                 HealthIssueKind.NO_CONSUMER,
@@ -221,7 +229,7 @@ public final class ConsumerGroupHealthRules {
     }
 
     private ObjectNode rateDetails() {
-        return details()
+        return issueDetails()
                 .put("taking", measurements.consumeRate().orElse(0))
                 .put("arriving", measurements.arrivalRate().orElse(0));
     }
@@ -231,10 +239,11 @@ public final class ConsumerGroupHealthRules {
         List<DisconnectedConsumer> lost = measurements.disconnected().stream()
                 .filter(DisconnectedConsumer::timedOut)
                 .toList();
-        ObjectNode details = rateDetails().put("clients", stats.clients()).put("left", lost.size());
-        String rates = count(stats.clients(), "consumer") + (stats.clients() == 1 ? " acknowledges " : " acknowledge ")
-                + messageRate(measurements.consumeRate().orElse(0)) + ", and producers send "
-                + rate(measurements.arrivalRate().orElse(0)) + " per second.";
+        ObjectNode details = rateDetails().put("clients", stats.clientCount()).put("left", lost.size());
+        String rates =
+                count(stats.clientCount(), "consumer") + (stats.clientCount() == 1 ? " acknowledges " : " acknowledge ")
+                        + formatMessageRate(measurements.consumeRate().orElse(0)) + ", and producers send "
+                        + formatRate(measurements.arrivalRate().orElse(0)) + " per second.";
         if (lost.isEmpty()) {
             return lagIssue(
                     HealthIssueKind.GROWS,
@@ -245,8 +254,8 @@ public final class ConsumerGroupHealthRules {
         DisconnectedConsumer last = lost.get(0);
         return lagIssue(
                 HealthIssueKind.FEWER,
-                count(lost.size(), "consumer") + " timed out in the last hour, most recently at " + time(last) + ". "
-                        + rates,
+                count(lost.size(), "consumer") + " timed out in the last hour, most recently at "
+                        + formatDisconnectTime(last) + ". " + rates,
                 "Find out why "
                         + lost.stream()
                                 .limit(3)
@@ -256,7 +265,7 @@ public final class ConsumerGroupHealthRules {
     }
 
     private HealthIssue stalledIssue() {
-        long inFlight = stats.subscribed().inFlight();
+        long inFlight = stats.subscribedBacklog().inFlight();
         return lagIssue(
                 HealthIssueKind.STANDS,
                 "Consumers are connected but are not acknowledging messages. They have " + count(inFlight, "message")
@@ -264,19 +273,19 @@ public final class ConsumerGroupHealthRules {
                 inFlight > 0
                         ? "Check the application logs."
                         : "Check whether their filters match any messages in these topics.",
-                details().put("inFlight", inFlight).put("clients", stats.clients()));
+                issueDetails().put("inFlight", inFlight).put("clients", stats.clientCount()));
     }
 
     private HealthIssue shrinkingLagIssue() {
-        double eta = measurements.etaSeconds().orElseThrow();
+        double eta = measurements.secondsUntilCaughtUp().orElseThrow();
         double arriving = measurements.arrivalRate().orElseThrow();
         return lagIssue(
                 HealthIssueKind.SHRINKS,
-                "The consumer group will catch up in " + timeSpan(eta) + ": it acknowledges "
-                        + messageRate(measurements.consumeRate().orElseThrow()) + ", and "
+                "The consumer group will catch up in " + formatTimeSpan(eta) + ": it acknowledges "
+                        + formatMessageRate(measurements.consumeRate().orElseThrow()) + ", and "
                         + (arriving == 0
                                 ? "no new messages are arriving."
-                                : "producers send " + rate(arriving) + " per second."),
+                                : "producers send " + formatRate(arriving) + " per second."),
                 "To catch up sooner, add consumers or speed up message processing.",
                 rateDetails().put("etaSeconds", eta));
     }
@@ -287,15 +296,16 @@ public final class ConsumerGroupHealthRules {
                     HealthIssueKind.LATE,
                     "",
                     "To measure the consumption rate: argosy group explain " + trailingArgs(measurements.name()),
-                    details().putNull("taking").put("seconds", 0));
+                    issueDetails().putNull("taking").put("seconds", 0));
         }
         double taking = measurements.consumeRate().getAsDouble();
         long seconds = Math.round(measurements.measuredSeconds());
-        ObjectNode details = details().put("taking", taking).put("seconds", seconds);
+        ObjectNode details = issueDetails().put("taking", taking).put("seconds", seconds);
         if (taking > 0) {
             return lagIssue(
                     HealthIssueKind.STAYS,
-                    "The lag is not shrinking: consumers only match the produce rate of " + messageRate(taking) + ".",
+                    "The lag is not shrinking: consumers only match the produce rate of " + formatMessageRate(taking)
+                            + ".",
                     "Add consumers until the consumer group has caught up.",
                     details);
         }
@@ -314,7 +324,7 @@ public final class ConsumerGroupHealthRules {
                         + count(unread.lag(), "message") + ".",
                 "Start a consumer for the topic, or remove the offsets for it: argosy group forget "
                         + trailingArgs(measurements.name(), topic),
-                details().put("topic", topic).put("messages", unread.lag()));
+                issueDetails().put("topic", topic).put("messages", unread.lag()));
     }
 
     private HealthIssue rejectedFilterIssue(RefusedFilter filter) {
@@ -323,7 +333,7 @@ public final class ConsumerGroupHealthRules {
                 "Client " + filter.getClientId() + " receives no messages from " + filter.getTopic()
                         + ", because its filter was rejected: " + filter.getExpression(),
                 filter.getReason(),
-                details()
+                issueDetails()
                         .put("client", filter.getClientId())
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression()));
@@ -339,13 +349,13 @@ public final class ConsumerGroupHealthRules {
                         + " due now).",
                 "Check the application logs. Only remoting push consumers receive these retries."
                         + " To list the retries that are not due yet: argosy timer list " + trailingArgs(topic),
-                details()
+                issueDetails()
                         .put("topic", topic)
                         .put("messages", retries.messages())
                         .put("due", retries.dueCount()));
     }
 
-    private HealthIssue failure(GroupFailure counted) {
+    private HealthIssue failureReasonIssue(GroupFailure counted) {
         long messages = counted.getMessages();
         boolean more = counted.getMore();
         return issue(
@@ -353,7 +363,7 @@ public final class ConsumerGroupHealthRules {
                 (more ? number(messages) + " or more messages" : count(messages, "message")) + " of "
                         + counted.getTopic() + " failed with " + counted.getFailure(),
                 "Fix the cause. After its last delivery attempt, a message moves to the dead-letter queue.",
-                details()
+                issueDetails()
                         .put("topic", counted.getTopic())
                         .put("failure", counted.getFailure())
                         .put("messages", messages)
@@ -361,16 +371,16 @@ public final class ConsumerGroupHealthRules {
     }
 
     /** Builds the issue for messages that are being retried, if only their number is known. */
-    private HealthIssue failingIssue(String topic, long messages) {
+    private HealthIssue failingMessagesIssue(String topic, long messages) {
         return issue(
                 HealthIssueKind.FAILING,
                 count(messages, "message") + " of " + topic
                         + (messages == 1 ? " has failed and is" : " have failed and are") + " being retried.",
                 "To see the messages and their errors: argosy group explain " + trailingArgs(measurements.name()),
-                details().put("topic", topic).put("messages", messages));
+                issueDetails().put("topic", topic).put("messages", messages));
     }
 
-    private HealthIssue failingIssue(FailingMessage message) {
+    private HealthIssue failingMessagesIssue(FailingMessage message) {
         String key = message.getKeysList().stream().findFirst().orElse("");
         return issue(
                 HealthIssueKind.FAILING,
@@ -385,7 +395,7 @@ public final class ConsumerGroupHealthRules {
                                 message.getTopic(),
                                 Integer.toString(message.getQueueId()),
                                 Long.toString(message.getOffset())),
-                details()
+                issueDetails()
                         .put("topic", message.getTopic())
                         .put("queueId", message.getQueueId())
                         .put("offset", message.getOffset())
@@ -406,7 +416,7 @@ public final class ConsumerGroupHealthRules {
                         + (messages == 1 ? " is" : " are") + " waiting.",
                 "To count the messages that match the filter: argosy group explain "
                         + trailingArgs(measurements.name()),
-                details().put("topic", topic).put("messages", messages));
+                issueDetails().put("topic", topic).put("messages", messages));
     }
 
     private HealthIssue offlineFilterIssue(AbsentFilter filter) {
@@ -417,37 +427,37 @@ public final class ConsumerGroupHealthRules {
                         + " a filter that no connected consumer uses: " + filter.getExpression(),
                 "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
                         + trailingArgs(measurements.name(), filter.getTopic(), filter.getExpression()),
-                details()
+                issueDetails()
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression())
                         .put("messages", filter.getMessages()));
     }
 
     private static HealthIssue deadLetterIssue(DeadLetterTotals deadLetters) {
-        long again = deadLetters.failedAgain();
+        long again = deadLetters.failedAfterRedriveCount();
         String wait = count(deadLetters.pendingOrZero(), "dead-letter message")
                 + (deadLetters.pendingOrZero() == 1 ? " is pending." : " are pending.");
         String reasons = "Run 'argosy dlq reasons " + trailingArgs(deadLetters.group())
                 + "' to see the errors. After you fix the cause:" + " argosy dlq redrive --only-this-group "
                 + trailingArgs(deadLetters.group());
-        ObjectNode details = details().put("messages", deadLetters.pendingOrZero());
+        ObjectNode details = issueDetails().put("messages", deadLetters.pendingOrZero());
         if (again == 0) {
             return new HealthIssue(HealthIssueKind.LETTERS, deadLetters.group(), wait, reasons, details);
         }
         return new HealthIssue(
                 HealthIssueKind.LETTERS_AGAIN,
                 deadLetters.group(),
-                wait + (deadLetters.moreFailedAgain() ? " At least " : " ") + number(again)
+                wait + (deadLetters.failedAfterRedriveIsLowerBound() ? " At least " : " ") + number(again)
                         + " failed again after a redrive.",
                 reasons,
-                details.put("failedAgain", again).put("moreFailedAgain", deadLetters.moreFailedAgain()));
+                details.put("failedAgain", again).put("moreFailedAgain", deadLetters.failedAfterRedriveIsLowerBound()));
     }
 
-    private static ObjectNode details() {
-        return JsonDocuments.object();
+    private static ObjectNode issueDetails() {
+        return JsonDocuments.newObject();
     }
 
-    private static String time(DisconnectedConsumer left) {
+    private static String formatDisconnectTime(DisconnectedConsumer left) {
         return left.disconnectedAt().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 

@@ -8,20 +8,20 @@ import java.util.OptionalLong;
  * consumer group is deleted.
  *
  * @param total the number of stored messages, including redriven ones
- * @param pending the number of messages not yet redriven; empty if unknown
- * @param failedAgain how many of the waiting messages had been redriven before
- * @param moreFailedAgain whether {@code failedAgain} is only a lower bound
+ * @param pendingRedriveCount the number of messages not yet redriven; empty if unknown
+ * @param failedAfterRedriveCount how many of the waiting messages had been redriven before
+ * @param failedAfterRedriveIsLowerBound whether {@code failedAfterRedriveCount} is only a lower bound
  */
 public record DeadLetterTotals(
         String group,
         List<String> brokerGroups,
         long total,
-        OptionalLong pending,
-        long failedAgain,
-        boolean moreFailedAgain) {
+        OptionalLong pendingRedriveCount,
+        long failedAfterRedriveCount,
+        boolean failedAfterRedriveIsLowerBound) {
 
     /** Returns the number of messages not yet redriven, or 0 if it is unknown. */
     public long pendingOrZero() {
-        return pending.orElse(0);
+        return pendingRedriveCount.orElse(0);
     }
 }

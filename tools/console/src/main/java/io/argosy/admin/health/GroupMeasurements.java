@@ -44,8 +44,9 @@ public record GroupMeasurements(
                 name, stats, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), Optional.empty());
     }
 
-    /** A consumer group's rates in one topic, in messages per second, measured over {@code seconds}. */
-    public record TopicRates(String topic, OptionalDouble consumeRate, OptionalDouble arrivalRate, double seconds) {}
+    /** A consumer group's rates in one topic, in messages per second, measured over {@code measuredSeconds}. */
+    public record TopicRates(
+            String topic, OptionalDouble consumeRate, OptionalDouble arrivalRate, double measuredSeconds) {}
 
     /**
      * Computes a consumer group's consumption and arrival rates from two samples. If its offsets were rewound in
@@ -75,7 +76,7 @@ public record GroupMeasurements(
         return withRates(
                 SlidingRateMeter.sum(read, TopicRates::consumeRate),
                 SlidingRateMeter.sum(read, TopicRates::arrivalRate),
-                read.stream().mapToDouble(TopicRates::seconds).min().orElse(0));
+                read.stream().mapToDouble(TopicRates::measuredSeconds).min().orElse(0));
     }
 
     /** @param seconds the time between the two samples */
@@ -95,24 +96,26 @@ public record GroupMeasurements(
      * messages. Returns empty if there is no such consumer. Also returns empty if it holds so few messages that it
      * could be processing all of them.
      */
-    Optional<BacklogHolder> backlogHolder() {
-        long threshold =
-                Math.max(ConsumerGroupHealth.PROCESSING_MAX, stats.subscribed().lag() / 2);
+    Optional<BacklogHolder> consumerHoldingMostBacklog() {
+        long threshold = Math.max(
+                ConsumerGroupHealth.CONCURRENT_MESSAGES_PER_CONSUMER_MAX,
+                stats.subscribedBacklog().lag() / 2);
         return description.stream()
                 .flatMap(group -> new TreeMap<>(group.getInFlightByClientMap()).entrySet().stream())
                 .map(entry -> new BacklogHolder(entry.getKey(), entry.getValue()))
                 .max(Comparator.comparingLong(BacklogHolder::messages))
-                .filter(holder -> stats.clients() > 0 && holder.messages() > threshold);
+                .filter(holder -> stats.clientCount() > 0 && holder.messages() > threshold);
     }
 
     public long lag() {
-        return stats.unread().lag();
+        return stats.totalBacklog().lag();
     }
 
     /** Returns the time to catch up at the current rates, or empty if the lag is not shrinking. */
-    public OptionalDouble etaSeconds() {
+    public OptionalDouble secondsUntilCaughtUp() {
         return state() == ConsumerGroupHealth.SHRINKS
-                ? OptionalDouble.of(stats.subscribed().lag() / (consumeRate.orElseThrow() - arrivalRate.orElseThrow()))
+                ? OptionalDouble.of(
+                        stats.subscribedBacklog().lag() / (consumeRate.orElseThrow() - arrivalRate.orElseThrow()))
                 : OptionalDouble.empty();
     }
 
@@ -130,22 +133,22 @@ public record GroupMeasurements(
                 || state == ConsumerGroupHealth.ALL_FAIL) {
             return OptionalDouble.empty();
         }
-        double left = limitSeconds - stats.subscribed().seconds();
-        double seconds = left <= 0 ? 0 : left / ageGrowthRate(state);
+        double left = limitSeconds - stats.subscribedBacklog().oldestAgeSeconds();
+        double seconds = left <= 0 ? 0 : left / backlogAgeGrowthRate(state);
         return seconds <= FORECAST_SECONDS ? OptionalDouble.of(seconds) : OptionalDouble.empty();
     }
 
     /** Returns the seconds per second by which the oldest unread age grows; 0 if it does not grow or is unknown. */
-    private double ageGrowthRate(ConsumerGroupHealth state) {
+    private double backlogAgeGrowthRate(ConsumerGroupHealth state) {
         if (consumeRate.isEmpty() || arrivalRate.isEmpty() || state == ConsumerGroupHealth.KEEPS) {
             return 0;
         }
-        AggregatedGroupStats.Backlog backlog = stats.subscribed();
+        AggregatedGroupStats.Backlog backlog = stats.subscribedBacklog();
         // Detect whether the oldest unread message is merely stuck in retries while consumers have moved on to newer
         // messages. Its age times the arrival rate estimates how many messages came after it. If the lag is below half
         // of that estimate, most of those have been consumed.
-        boolean isPassed =
-                !stats.failingByTopic().isEmpty() && backlog.lag() < backlog.seconds() * arrivalRate.getAsDouble() / 2;
+        boolean isPassed = !stats.failingMessagesByTopic().isEmpty()
+                && backlog.lag() < backlog.oldestAgeSeconds() * arrivalRate.getAsDouble() / 2;
         if (isPassed || (backlog.lag() > 0 && consumeRate.getAsDouble() == 0)) {
             return 1;
         }

@@ -26,14 +26,14 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
     /**
      * The consumer group's statistics for one topic.
      *
-     * @param seconds the age of the oldest unread message; 0 if there is none
+     * @param oldestUnreadAgeSeconds the age of the oldest unread message; 0 if there is none
      */
-    public record TopicLag(GroupTopicFigures figures, double seconds) {
+    public record TopicLag(GroupTopicFigures figures, double oldestUnreadAgeSeconds) {
         /**
          * Returns the time since which every delivery from this topic has failed. Returns empty unless the broker has
          * throttled delivery for that reason.
          */
-        public Optional<Instant> allFailSince() {
+        public Optional<Instant> allDeliveriesFailingSince() {
             return Optional.of(figures.getAllFailSinceMillis())
                     .filter(millis -> millis > 0)
                     .map(Instant::ofEpochMilli);
@@ -53,14 +53,14 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
         return group.figures().orElse(GroupFigures.getDefaultInstance());
     }
 
-    public List<TopicLag> byTopic() {
-        return figures().getByTopicList().stream().map(this::withAge).toList();
+    public List<TopicLag> lagByTopic() {
+        return figures().getByTopicList().stream().map(this::toTopicLag).toList();
     }
 
     /** Returns the statistics of all topics together, under an empty topic name. */
-    public TopicLag total() {
+    public TopicLag totalLag() {
         GroupFigures all = figures();
-        return withAge(GroupTopicFigures.newBuilder()
+        return toTopicLag(GroupTopicFigures.newBuilder()
                 .setLag(all.getLag())
                 .setOldestUnreadMillis(all.getOldestUnreadMillis())
                 .setInFlight(all.getInFlight())
@@ -74,7 +74,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
         return elapsedSince(figures().getOldestUnreadMillis());
     }
 
-    private TopicLag withAge(GroupTopicFigures topic) {
+    private TopicLag toTopicLag(GroupTopicFigures topic) {
         return new TopicLag(
                 topic,
                 elapsedSince(topic.getOldestUnreadMillis())

@@ -24,7 +24,7 @@ public record HealthIssue(
     private static final int SHOWN_MAX = 5;
 
     public HealthIssue(HealthIssueKind kind, String subject, String description) {
-        this(kind, subject, description, "", JsonDocuments.object());
+        this(kind, subject, description, "", JsonDocuments.newObject());
     }
 
     /** Returns a copy of this issue with one more number in its machine-readable details. */
@@ -51,7 +51,7 @@ public record HealthIssue(
     }
 
     /** Formats the issue as one line, including the consumer group's name and the fix. */
-    public String line() {
+    public String formatLine() {
         return (kind.page().isAboutConsumerGroups() ? "consumer group " + subject + ": " : "")
                 + description
                 + (suggestedFix.isEmpty() ? "" : " " + suggestedFix);
@@ -59,7 +59,7 @@ public record HealthIssue(
 
     public ObjectNode json() {
         ObjectNode json = details.deepCopy();
-        return json.put("kind", HealthIssueKind.label(kind.level()))
+        return json.put("kind", HealthIssueKind.label(kind.severity()))
                 .put("code", kind.name())
                 .put("page", HealthIssueKind.label(kind.page()))
                 .put("thing", subject)

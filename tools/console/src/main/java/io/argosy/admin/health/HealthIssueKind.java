@@ -120,22 +120,22 @@ public enum HealthIssueKind {
         NOTES
     }
 
-    private final Severity level;
+    private final Severity severity;
     private final ConsolePage page;
-    private final ExitCodeEffect status;
+    private final ExitCodeEffect exitCodeEffect;
 
     @SuppressWarnings("ImmutableEnumChecker") // The list is immutable.
-    private final List<String> alerts;
+    private final List<String> alertNames;
 
-    HealthIssueKind(Severity level, ConsolePage page, ExitCodeEffect status, String... alerts) {
-        this.level = level;
+    HealthIssueKind(Severity severity, ConsolePage page, ExitCodeEffect exitCodeEffect, String... alertNames) {
+        this.severity = severity;
         this.page = page;
-        this.status = status;
-        this.alerts = List.of(alerts);
+        this.exitCodeEffect = exitCodeEffect;
+        this.alertNames = List.of(alertNames);
     }
 
-    public Severity level() {
-        return level;
+    public Severity severity() {
+        return severity;
     }
 
     public ConsolePage page() {
@@ -144,12 +144,12 @@ public enum HealthIssueKind {
 
     /** Returns whether the issue makes {@code argosy cluster status} exit with code 5. */
     public boolean affectsExitCode() {
-        return status == ExitCodeEffect.FAILS;
+        return exitCodeEffect == ExitCodeEffect.FAILS;
     }
 
     /** Returns the alerts in {@code packaging/monitoring/alerts.yaml} that fire if the issue persists. */
-    public List<String> alerts() {
-        return alerts;
+    public List<String> alertNames() {
+        return alertNames;
     }
 
     /** Returns the lower-case name of a severity or console page, as used in JSON and URLs. */

@@ -15,7 +15,7 @@ public final class NoLeaderDiagnosis {
     private NoLeaderDiagnosis() {}
 
     /** Returns whether the replica is new or wiped. Such a replica neither votes nor registers with name servers. */
-    public static boolean isEmpty(DescribeReplicaResponse status) {
+    public static boolean isUninitialized(DescribeReplicaResponse status) {
         return status.getRole().equals("STRANGER") || status.getRole().equals("UNBORN");
     }
 
@@ -38,7 +38,7 @@ public final class NoLeaderDiagnosis {
      *
      * @param status the status returned by {@link #mostReliableStatus}
      */
-    public static String problem(DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
+    public static String explainMissingLeader(DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
         if (status.getMembersCount() == 0) {
             return "no leader: none of the reachable replicas knows the members of the broker group; start"
                     + " the other replicas";

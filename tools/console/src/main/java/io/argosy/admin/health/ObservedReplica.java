@@ -39,7 +39,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
     /** Trusts the replicas' own reports over the name servers, which learn of a lost leader late. */
     public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
         List<DescribeReplicaResponse> responses = responses(group, all).stream()
-                .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
+                .filter(status -> !NoLeaderDiagnosis.isUninitialized(status))
                 .toList();
         if (responses.isEmpty()) {
             return group.leaderId();

@@ -39,9 +39,9 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
                     " has no memory left for requests or responses, so requests are waiting. Increase its"
                             + " heap, or look for clients that read slowly or send faster than the disks can write"));
         }
-        double heldMax = values(status, WORKING_MEMORY_GAUGE + "_max").sum();
+        double heldMax = gaugeValues(status, WORKING_MEMORY_GAUGE + "_max").sum();
         if (isNearLimit(WORKING_MEMORY_GAUGE, AlertThreshold.HELD_MEMORY_SHARE)
-                || values(status, WORKING_MEMORY_GAUGE)
+                || gaugeValues(status, WORKING_MEMORY_GAUGE)
                         .anyMatch(bytes -> bytes > AlertThreshold.HELD_MEMORY_USE_SHARE.value() * heldMax)) {
             issues.add(observed.issue(
                     HealthIssueKind.HELD_MEMORY_FULL,
@@ -53,18 +53,19 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
                 && observed.unresponsiveMillis(seen).isEmpty()) {
             issues.add(observed.issue(
                             HealthIssueKind.REPLICA_LAGS,
-                            " has not replicated what its leader wrote in the last " + TextFormatting.timeSpan(lag)
+                            " has not replicated what its leader wrote in the last "
+                                    + TextFormatting.formatTimeSpan(lag)
                                     + ". Check its disk and network. Do not restart another replica until this replica catches up")
                     .withDetail("seconds", lag));
         }
-        double overdue = values(status, "argosy_waiting_overdue_seconds").sum();
+        double overdue = gaugeValues(status, "argosy_waiting_overdue_seconds").sum();
         if (overdue > AlertThreshold.OVERDUE_SECONDS.value()) {
             issues.add(new HealthIssue(
                             HealthIssueKind.DELAYED_LATE,
                             observed.group().name(),
                             "delayed messages in broker group "
                                     + observed.group().name() + " are "
-                                    + TextFormatting.timeSpan(overdue)
+                                    + TextFormatting.formatTimeSpan(overdue)
                                     + " overdue. Either the broker group cannot write to its log, or too many messages are due at once")
                     .withDetail("seconds", overdue));
         }
@@ -83,11 +84,11 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
     }
 
     private boolean isNearLimit(String gauge, AlertThreshold share) {
-        return values(status, gauge).sum()
-                > share.value() * values(status, gauge + "_max").sum();
+        return gaugeValues(status, gauge).sum()
+                > share.value() * gaugeValues(status, gauge + "_max").sum();
     }
 
-    private static DoubleStream values(DescribeReplicaResponse status, String name) {
+    private static DoubleStream gaugeValues(DescribeReplicaResponse status, String name) {
         return status.getGaugesList().stream()
                 .filter(gauge -> gauge.getName().equals(name))
                 .mapToDouble(GaugeValue::getValue);

@@ -13,13 +13,16 @@ public final class SlidingRateMeter {
 
     private static final long WINDOW_MILLIS = TimeUnit.SECONDS.toMillis(60);
 
-    private record Sample(long millis, long firstCount, long secondCount) {}
+    private record Sample(long timeMillis, long firstCounterValue, long secondCounterValue) {}
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     public void add(long nowMillis, long first, long second) {
         Sample last = samples.peekLast();
-        if (last != null && (first < last.firstCount || second < last.secondCount || nowMillis <= last.millis)) {
+        if (last != null
+                && (first < last.firstCounterValue
+                        || second < last.secondCounterValue
+                        || nowMillis <= last.timeMillis)) {
             // A counter or the clock went backward, so discard the old samples. This happens when offsets are rewound,
             // a topic is re-created or the clock is set back.
             samples.clear();
@@ -27,12 +30,12 @@ public final class SlidingRateMeter {
         samples.addLast(new Sample(nowMillis, first, second));
         // Drop the oldest sample only if the remaining ones still span a full minute. This works for any sampling
         // interval.
-        while (samples.size() > 2 && nowMillis - second().millis >= WINDOW_MILLIS) {
+        while (samples.size() > 2 && nowMillis - secondOldestSample().timeMillis >= WINDOW_MILLIS) {
             samples.removeFirst();
         }
     }
 
-    private Sample second() {
+    private Sample secondOldestSample() {
         Iterator<Sample> all = samples.iterator();
         all.next();
         return all.next();
@@ -44,17 +47,18 @@ public final class SlidingRateMeter {
     }
 
     /** Returns the first counter's rate per second, or empty until there are two samples. */
-    public OptionalDouble firstRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().firstCount - samples.getFirst().firstCount);
+    public OptionalDouble firstCounterRate() {
+        return rate(samples.isEmpty() ? 0 : samples.getLast().firstCounterValue - samples.getFirst().firstCounterValue);
     }
 
-    public OptionalDouble secondRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().secondCount - samples.getFirst().secondCount);
+    public OptionalDouble secondCounterRate() {
+        return rate(
+                samples.isEmpty() ? 0 : samples.getLast().secondCounterValue - samples.getFirst().secondCounterValue);
     }
 
     /** Returns the time that the samples span. */
-    public double seconds() {
-        return samples.isEmpty() ? 0 : (samples.getLast().millis - samples.getFirst().millis) / 1e3;
+    public double measuredSeconds() {
+        return samples.isEmpty() ? 0 : (samples.getLast().timeMillis - samples.getFirst().timeMillis) / 1e3;
     }
 
     /** Returns the sum of the rates, or empty if the list is empty or any rate is unknown. */
@@ -69,6 +73,6 @@ public final class SlidingRateMeter {
     private OptionalDouble rate(long increase) {
         return samples.size() < 2
                 ? OptionalDouble.empty()
-                : OptionalDouble.of(increase * 1000.0 / (samples.getLast().millis - samples.getFirst().millis));
+                : OptionalDouble.of(increase * 1000.0 / (samples.getLast().timeMillis - samples.getFirst().timeMillis));
     }
 }

@@ -39,8 +39,8 @@ public final class UnreadRetentionIssues {
         }
         Map<String, Long> deadLetters = new TreeMap<>();
         List<DeletedUnread> withoutGroup = new ArrayList<>();
-        for (DeletedUnread loss : largestCounts(responses)) {
-            if (isOfDeadLetters(loss)) {
+        for (DeletedUnread loss : largestDeletedUnreadCounts(responses)) {
+            if (isDeadLetterLoss(loss)) {
                 deadLetters.merge(loss.getTopic(), loss.getMessages(), Long::sum);
             } else if (loss.getGroup().isEmpty()) {
                 withoutGroup.add(loss);
@@ -48,16 +48,16 @@ public final class UnreadRetentionIssues {
                 issues.add(lostUnreadIssue(loss));
             }
         }
-        deadLetters.forEach((topic, messages) -> issues.add(deadLettersDeleted(topic, messages)));
+        deadLetters.forEach((topic, messages) -> issues.add(deletedDeadLettersIssue(topic, messages)));
         withoutGroup.stream()
                 .sorted(Comparator.comparingLong(DeletedUnread::getMessages).reversed())
                 .limit(TOPICS_SHOWN_MAX)
-                .forEach(loss -> issues.add(deletedWithoutGroup(loss)));
+                .forEach(loss -> issues.add(deletedWithoutConsumerGroupIssue(loss)));
         return issues;
     }
 
     /** A replica can lag, and below feature level 17 a restart resets its counts, so the largest count is the best. */
-    private static Collection<DeletedUnread> largestCounts(List<DescribeReplicaResponse> responses) {
+    private static Collection<DeletedUnread> largestDeletedUnreadCounts(List<DescribeReplicaResponse> responses) {
         Map<String, DeletedUnread> most = new TreeMap<>();
         responses.stream()
                 .flatMap(status -> Stream.concat(
@@ -70,14 +70,14 @@ public final class UnreadRetentionIssues {
     }
 
     /** The first redrive of a dead-letter queue creates an internal consumer group, which then has the count. */
-    private static boolean isOfDeadLetters(DeletedUnread loss) {
+    private static boolean isDeadLetterLoss(DeletedUnread loss) {
         return ResourceNames.isDlqTopic(loss.getTopic())
                 && (loss.getGroup().isEmpty() || loss.getGroup().startsWith(ResourceNames.REDRIVE_PREFIX));
     }
 
     private static HealthIssue atRiskIssue(TopicRisk risk) {
-        String amounts = TextFormatting.size(risk.getUnreadBytes()) + " unread; its share is "
-                + TextFormatting.size(risk.getShareBytes());
+        String amounts = TextFormatting.formatSize(risk.getUnreadBytes()) + " unread; its share is "
+                + TextFormatting.formatSize(risk.getShareBytes());
         String description = switch (risk.getConsequence()) {
             case CONSEQUENCE_REJECTS_SENDS ->
                 "will reject new messages when its reserve is full, or its share if it has no reserve (" + amounts
@@ -103,9 +103,9 @@ public final class UnreadRetentionIssues {
                 HealthIssueKind.TOPIC_AT_RISK,
                 risk.getTopic(),
                 "topic " + risk.getTopic() + " " + description + " " + largest + " takes the most space in the log ("
-                        + TextFormatting.size(risk.getLargestStoredBytes()) + ").",
+                        + TextFormatting.formatSize(risk.getLargestStoredBytes()) + ").",
                 reader + space,
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("topic", risk.getTopic())
                         .put("group", risk.getGroup())
                         .put("unreadBytes", risk.getUnreadBytes())
@@ -120,24 +120,27 @@ public final class UnreadRetentionIssues {
         return (risk.getIsProtected() ? "is about to lose its protection (" : "is not protected (") + amounts + ").";
     }
 
-    private static HealthIssue deadLettersDeleted(String topic, long messages) {
+    private static HealthIssue deletedDeadLettersIssue(String topic, long messages) {
         String group = topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
         return new HealthIssue(
                 HealthIssueKind.DEAD_LETTERS_DELETED,
                 group,
                 TextFormatting.countWithVerb(messages, "dead letter") + " deleted without being redriven.",
                 "Redrive dead letters sooner, or increase the retention or the reserve of topic " + topic + ".",
-                JsonDocuments.object().put("group", group).put("topic", topic).put("messages", messages));
+                JsonDocuments.newObject()
+                        .put("group", group)
+                        .put("topic", topic)
+                        .put("messages", messages));
     }
 
-    private static HealthIssue deletedWithoutGroup(DeletedUnread loss) {
+    private static HealthIssue deletedWithoutConsumerGroupIssue(DeletedUnread loss) {
         return new HealthIssue(
                 HealthIssueKind.DELETED_WITHOUT_GROUP,
                 loss.getTopic(),
                 "topic " + loss.getTopic() + " lost " + TextFormatting.count(loss.getMessages(), "message")
                         + " that no consumer group had started to read.",
                 "Start its consumers. If the log was full, raise raft.maxBytes or the topic's reserve; otherwise increase its retention.",
-                JsonDocuments.object().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
+                JsonDocuments.newObject().put("topic", loss.getTopic()).put("messages", loss.getMessages()));
     }
 
     private static HealthIssue fullTopicIssue(FullTopic full, boolean stopsAll) {
@@ -147,7 +150,7 @@ public final class UnreadRetentionIssues {
                 + (hasGroup ? "consumer group " + full.getGroup() + " has not read" : "no consumer group has read");
         String cause = reserveFull
                 ? unread + " fill its " + (full.getIsShare() ? "share" : "reserve") + " of "
-                        + TextFormatting.size(full.getReserveBytes())
+                        + TextFormatting.formatSize(full.getReserveBytes())
                 : "it must keep " + unread;
         return new HealthIssue(
                 HealthIssueKind.TOPIC_FULL,
@@ -159,7 +162,7 @@ public final class UnreadRetentionIssues {
                         + (hasGroup ? "; start more consumers of " + full.getGroup() : "; start a consumer")
                         + (reserveFull ? ", or raise the topic's --reserve" : ""),
                 "",
-                JsonDocuments.object().put("group", full.getGroup()).put("topic", full.getTopic()));
+                JsonDocuments.newObject().put("group", full.getGroup()).put("topic", full.getTopic()));
     }
 
     private static HealthIssue lostUnreadIssue(DeletedUnread lost) {
@@ -169,7 +172,7 @@ public final class UnreadRetentionIssues {
                 TextFormatting.countWithVerb(lost.getMessages(), "unread message") + " deleted from topic "
                         + lost.getTopic() + ".",
                 "argosy group describe " + ShellQuoting.quoteLastArgument(lost.getGroup()) + " shows its offsets.",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("group", lost.getGroup())
                         .put("topic", lost.getTopic())
                         .put("messages", lost.getMessages()));

@@ -35,16 +35,16 @@ import java.util.stream.Collectors;
  * other broker groups.
  *
  * @param retainedMessages the number of stored messages, read or unread
- * @param deleted the deleted topics that could still be restored
+ * @param restorableDeletedTopics the deleted topics that could still be restored
  * @param forwardedProducers the producers that still send to this broker group, which forwards their messages to another one, each
  *     with the age of its last send; they do not prevent the removal
  */
 public record BrokerGroupDrainStatus(
         String brokerGroup,
         boolean draining,
-        List<Left> items,
+        List<Left> remainingItems,
         long retainedMessages,
-        List<HeldTopic> deleted,
+        List<HeldTopic> restorableDeletedTopics,
         SortedMap<String, Duration> forwardedProducers) {
 
     private static final int PRODUCERS_SHOWN = 10;
@@ -127,7 +127,7 @@ public record BrokerGroupDrainStatus(
      */
     private static SortedMap<String, Duration> activeProducers(Group group, AdminClient admin) {
         SortedMap<String, Duration> forwardedProducers = new TreeMap<>();
-        admin.describeAll(group).stream()
+        admin.describeRespondingReplicas(group).stream()
                 .flatMap(replica -> replica.getPassedProducersList().stream())
                 .forEach(producer -> forwardedProducers.merge(
                         producer.getClientId(),
@@ -157,27 +157,30 @@ public record BrokerGroupDrainStatus(
      * Describes the data that removing the broker group would destroy: messages that were already consumed, and deleted
      * topics that could still be restored. Such data does not block the removal. Returns empty if there is none.
      */
-    public Optional<String> describeLoss() {
+    public Optional<String> describeDataLoss() {
         List<String> lost = new ArrayList<>();
         if (retainedMessages > 0) {
             lost.add(TextFormatting.count(retainedMessages, "message")
                     + " that all consumer groups have read, but that could still be replayed");
         }
-        if (!deleted.isEmpty()) {
-            lost.add(TextFormatting.count(deleted.size(), "deleted topic") + " that could still be restored: "
-                    + deleted.stream()
+        if (!restorableDeletedTopics.isEmpty()) {
+            lost.add(TextFormatting.count(restorableDeletedTopics.size(), "deleted topic")
+                    + " that could still be restored: "
+                    + restorableDeletedTopics.stream()
                             .sorted(Comparator.comparingLong(HeldTopic::getMessages)
                                     .reversed())
                             .limit(TOPICS_SHOWN)
                             .map(topic ->
                                     topic.getName() + " with " + TextFormatting.count(topic.getMessages(), "message"))
                             .collect(Collectors.joining(", "))
-                    + (deleted.size() > TOPICS_SHOWN ? ", and more that 'argosy topic list --deleted' shows" : ""));
+                    + (restorableDeletedTopics.size() > TOPICS_SHOWN
+                            ? ", and more that 'argosy topic list --deleted' shows"
+                            : ""));
         }
         return lost.isEmpty() ? Optional.empty() : Optional.of("this deletes " + String.join(", and ", lost));
     }
 
-    public OutputFields<Left> fields() {
+    public OutputFields<Left> remainingItemFields() {
         return new OutputFields<Left>()
                 .json("kind", left -> left.getKind().name().toLowerCase(Locale.ROOT))
                 .jsonIfSet("topic", Left::getTopic)
@@ -196,7 +199,9 @@ public record BrokerGroupDrainStatus(
 
     /** Describes everything that still prevents the broker group's removal, one item per line. */
     public String text() {
-        return items.stream().map(left -> "  " + text(left)).collect(Collectors.joining(System.lineSeparator()));
+        return remainingItems.stream()
+                .map(left -> "  " + text(left))
+                .collect(Collectors.joining(System.lineSeparator()));
     }
 
     /** Describes one item that prevents the broker group's removal, and what the operator can do about it. */

@@ -41,15 +41,15 @@ public record CountDeadLetters(String group)
     /**
      * The dead-letter counts of one consumer group in one broker group.
      *
-     * @param pending the number of messages not yet redriven; empty if there is no leader
-     * @param failedAgain the messages that failed again after a redrive; empty without a leader or without read permission
+     * @param pendingRedriveCount the number of messages not yet redriven; empty if there is no leader
+     * @param failedAfterRedrive the messages that failed again after a redrive; empty without a leader or without read permission
      */
     public record DeadLetterCounts(
             String group,
             String brokerGroup,
             long total,
-            Optional<Long> pending,
-            Optional<RepeatedFailures> failedAgain) {}
+            Optional<Long> pendingRedriveCount,
+            Optional<RepeatedFailures> failedAfterRedrive) {}
 
     /**
      * The number of dead-letter messages that failed again after a redrive.
@@ -59,7 +59,7 @@ public record CountDeadLetters(String group)
     public record RepeatedFailures(long deadLetters, boolean truncated) {
         static final RepeatedFailures NONE = new RepeatedFailures(0, false);
 
-        String cell() {
+        String formatCell() {
             return deadLetters + (truncated ? "+" : "");
         }
     }
@@ -70,19 +70,24 @@ public record CountDeadLetters(String group)
             .columnAndJson("MESSAGES", "letters", DeadLetterCounts::total)
             .columnAndJson(
                     "BROKER GROUP", "brokerGroup", DeadLetterCounts::brokerGroup, ColumnLayout.PLAIN.dropOrder(1))
-            .columnAndJson("WAITING", "waiting", DeadLetterCounts::pending, ColumnLayout.PLAIN.withPlaceholder("?"))
-            .json("failedAgain", row -> row.failedAgain.map(RepeatedFailures::deadLetters))
-            .json("moreFailedAgain", row -> row.failedAgain.map(RepeatedFailures::truncated))
+            .columnAndJson(
+                    "WAITING",
+                    "waiting",
+                    DeadLetterCounts::pendingRedriveCount,
+                    ColumnLayout.PLAIN.withPlaceholder("?"))
+            .json("failedAgain", row -> row.failedAfterRedrive.map(RepeatedFailures::deadLetters))
+            .json("moreFailedAgain", row -> row.failedAfterRedrive.map(RepeatedFailures::truncated))
             .column(
                     "FAILED AGAIN",
-                    row -> row.failedAgain.map(RepeatedFailures::cell),
+                    row -> row.failedAfterRedrive.map(RepeatedFailures::formatCell),
                     ColumnLayout.PLAIN.withPlaceholder("?"));
 
     @Override
     public ListResult<DeadLetterCounts> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
                 "DeadLetters",
-                fanOut.list(admin, brokerGroup -> countIn(admin, brokerGroup), (deadLetters, where) -> deadLetters),
+                fanOut.queryRows(
+                        admin, brokerGroup -> countIn(admin, brokerGroup), (deadLetters, where) -> deadLetters),
                 FIELDS);
     }
 
@@ -111,8 +116,8 @@ public record CountDeadLetters(String group)
             AdminClient admin, Group brokerGroup, ListedTopic topic, Optional<ListedGroup> redriven) {
         long all = topic.figures()
                 .map(TopicFigures::getMessages)
-                .orElseGet(() ->
-                        BrokerGroupAdmin.messages(admin.forGroup(brokerGroup).describeTopic(topic.name(), false)));
+                .orElseGet(() -> BrokerGroupAdmin.messageCount(
+                        admin.forGroup(brokerGroup).describeTopic(topic.name(), false)));
         if (redriven.isEmpty()) {
             return new DeadLetterCounts(
                     group(topic), brokerGroup.name(), all, Optional.of(all), Optional.of(RepeatedFailures.NONE));
@@ -133,7 +138,7 @@ public record CountDeadLetters(String group)
             AdminClient admin, Group brokerGroup, String group, long pending) {
         ListDeadLettersRequest.Builder request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
-                .setSql(DeadLetterProperties.REDRIVES + " IS NOT NULL");
+                .setSql(DeadLetterProperties.REDRIVE_COUNT + " IS NOT NULL");
         long deadLetters = 0;
         for (int pages = 0; pages < PAGES_MAX; pages++) {
             var readable = CommandFailure.emptyOnFailure(
@@ -164,9 +169,10 @@ public record CountDeadLetters(String group)
     }
 
     private static DeadLetterTotals sum(List<DeadLetterCounts> rows) {
-        List<Long> pending = rows.stream().flatMap(row -> row.pending.stream()).toList();
+        List<Long> pending =
+                rows.stream().flatMap(row -> row.pendingRedriveCount.stream()).toList();
         List<RepeatedFailures> failedAgain =
-                rows.stream().flatMap(row -> row.failedAgain.stream()).toList();
+                rows.stream().flatMap(row -> row.failedAfterRedrive.stream()).toList();
         return new DeadLetterTotals(
                 rows.get(0).group,
                 rows.stream().map(DeadLetterCounts::brokerGroup).toList(),

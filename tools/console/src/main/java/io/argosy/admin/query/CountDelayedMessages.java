@@ -13,23 +13,27 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Counts the pending delayed messages in {@code count} consecutive intervals of length {@code interval}. */
-public record CountDelayedMessages(Duration interval, int count)
+/** Counts the pending delayed messages in {@code intervalCount} consecutive intervals of length {@code interval}. */
+public record CountDelayedMessages(Duration interval, int intervalCount)
         implements ClusterQuery.Admin<CountDelayedMessages.Result> {
 
-    public record IntervalCount(String from, long messages) {}
+    public record IntervalCount(String startTime, long messages) {}
 
     public static final OutputFields<IntervalCount> INTERVAL_FIELDS = new OutputFields<IntervalCount>()
-            .columnAndJson("FROM", "from", IntervalCount::from)
+            .columnAndJson("FROM", "from", IntervalCount::startTime)
             .columnAndJson("MESSAGES", "messages", IntervalCount::messages);
 
-    public record Result(List<IntervalCount> lines, long total) implements QueryResult {
+    public record Result(List<IntervalCount> intervals, long total) implements QueryResult {
         /** Returns the number of delayed messages that are due after the last of the counted time intervals. */
         public long countDueLater() {
             // The difference can be negative, because older brokers count canceled messages in the intervals but not in
             // the total.
             return Math.max(
-                    0, total - lines.stream().mapToLong(IntervalCount::messages).sum());
+                    0,
+                    total
+                            - intervals.stream()
+                                    .mapToLong(IntervalCount::messages)
+                                    .sum());
         }
 
         @Override
@@ -39,8 +43,8 @@ public record CountDelayedMessages(Duration interval, int count)
 
         @Override
         public ObjectNode json() {
-            ObjectNode body = JsonDocuments.object().put("all", total);
-            body.set("counts", INTERVAL_FIELDS.array(lines));
+            ObjectNode body = JsonDocuments.newObject().put("all", total);
+            body.set("counts", INTERVAL_FIELDS.toJsonArray(intervals));
             return body.put("later", countDueLater());
         }
     }
@@ -49,12 +53,13 @@ public record CountDelayedMessages(Duration interval, int count)
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         CountTimersRequest request = CountTimersRequest.newBuilder()
                 .setSpanMillis(interval.toMillis())
-                .setBuckets(count)
+                .setBuckets(intervalCount)
                 .build();
-        long[] counts = new long[count];
+        long[] counts = new long[intervalCount];
         long all = 0;
         long fromMillis = 0;
-        for (GroupResult<CountTimersResponse> part : fanOut.request(admin, stub -> stub.countTimers(request))) {
+        for (GroupResult<CountTimersResponse> part :
+                fanOut.queryWithLeaderCheck(admin, stub -> stub.countTimers(request))) {
             all += part.response().getAll();
             fromMillis = part.response().getFromMillis();
             for (int i = 0; i < part.response().getCountsCount(); i++) {
@@ -62,7 +67,7 @@ public record CountDelayedMessages(Duration interval, int count)
             }
         }
         List<IntervalCount> lines = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < intervalCount; i++) {
             lines.add(new IntervalCount(
                     Instant.ofEpochMilli(fromMillis + i * interval.toMillis()).toString(), counts[i]));
         }

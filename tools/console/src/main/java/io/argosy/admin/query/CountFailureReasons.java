@@ -20,11 +20,12 @@ import java.util.function.Consumer;
 /**
  * Counts the dead-letter messages of a consumer group by original topic and failure reason.
  *
- * @param count the maximum number of messages to read from each queue, newest first
+ * @param messagesPerQueueMax the maximum number of messages to read from each queue, newest first
  */
-public record CountFailureReasons(String group, long count) implements ClusterQuery<CountFailureReasons.Result> {
+public record CountFailureReasons(String group, long messagesPerQueueMax)
+        implements ClusterQuery<CountFailureReasons.Result> {
 
-    public static final long COUNT_DEFAULT = 10_000;
+    public static final long MESSAGES_PER_QUEUE_DEFAULT = 10_000;
 
     /** @param causes the counts, most frequent cause first */
     public record Result(String group, long storedCount, long readCount, List<CauseCount> causes)
@@ -36,11 +37,11 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
 
         @Override
         public ObjectNode json() {
-            ObjectNode body = JsonDocuments.object()
+            ObjectNode body = JsonDocuments.newObject()
                     .put("name", group)
                     .put("letters", storedCount)
                     .put("lookedAt", readCount);
-            return body.set("reasons", FIELDS.array(causes));
+            return body.set("reasons", FIELDS.toJsonArray(causes));
         }
     }
 
@@ -109,7 +110,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
 
     @Override
     public Result run(ClusterConnectionConfig cluster, BrokerGroupFanOut fanOut) {
-        NewestMessagesStart newest = new NewestMessagesStart(count);
+        NewestMessagesStart newest = new NewestMessagesStart(messagesPerQueueMax);
         Map<Cause, CauseCount> causes = new HashMap<>();
         Map<Origin, CauseCount> last = new HashMap<>();
         Consumer<CauseCount> counted = deadLetter -> causes.merge(deadLetter.cause, deadLetter, CauseCount::merge);
@@ -120,7 +121,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
             CauseCount before = last.put(
                     new Origin(cause.topic, deadLetter.messageId()),
                     new CauseCount(cause, failure, 1, deadLetter.storedAt(), deadLetter.storedAt()));
-            if (before != null && !deadLetter.properties().containsKey(DeadLetterProperties.REDRIVES)) {
+            if (before != null && !deadLetter.properties().containsKey(DeadLetterProperties.REDRIVE_COUNT)) {
                 // Two dead letters have the same message ID. Normally the message was sent back to its topic (redriven)
                 // and failed again, and it is counted once. Here the later dead letter was never redriven, so the
                 // message was really sent or consumed twice. Count both.

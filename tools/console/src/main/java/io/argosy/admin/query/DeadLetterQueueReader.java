@@ -33,7 +33,7 @@ public final class DeadLetterQueueReader {
                 TopicBrowser browser =
                         new TopicBrowser(client, ResourceNames.DEAD_LETTER_PREFIX + group, Set.of(), start, null)) {
             long lastReceivedNanos = System.nanoTime();
-            while (!browser.isFinished()) {
+            while (!browser.hasReadPreexistingMessages()) {
                 Optional<List<ReceivedMessage>> next = browser.next(Duration.ofMillis(500), true);
                 if (next.filter(deadLetters -> !deadLetters.isEmpty()).isPresent()) {
                     lastReceivedNanos = System.nanoTime();
@@ -50,7 +50,7 @@ public final class DeadLetterQueueReader {
             if (e.code() != MissingTopicErrors.TOPIC_NOT_FOUND) {
                 throw e;
             }
-            MissingTopicErrors.requireGroups(config);
+            MissingTopicErrors.requireBrokerGroups(config);
         }
     }
 }

@@ -21,7 +21,8 @@ import java.util.TreeMap;
 public record DeletedResource(DeletedInfo info, Group brokerGroup) {
 
     /** Deletions of one name in several broker groups within this time are assumed to come from one command. */
-    private static final long SAME_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
+    private static final long RELATED_DELETION_WINDOW_MILLIS =
+            Duration.ofMinutes(1).toMillis();
 
     private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
 
@@ -36,12 +37,12 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
 
         public final String command;
         public final String label;
-        public final String json;
+        public final String jsonName;
 
-        Kind(String command, String label, String json) {
+        Kind(String command, String label, String jsonName) {
             this.command = command;
             this.label = label;
-            this.json = json;
+            this.jsonName = jsonName;
         }
 
         public String undeleteCommand(String options, String name) {
@@ -57,12 +58,12 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
         public String restoreHint(String name, long untilMillis) {
             return untilMillis == 0
                     ? ", permanently"
-                    : "; '" + undeleteCommand("", name) + "' restores it until " + time(untilMillis);
+                    : "; '" + undeleteCommand("", name) + "' restores it until " + toInstant(untilMillis);
         }
 
         /** Returns the warning for a new resource whose name a restorable one has. */
         private String recreationWarning(String name, long untilMillis) {
-            return "warning: a deleted " + label + " " + name + " can be restored until " + time(untilMillis)
+            return "warning: a deleted " + label + " " + name + " can be restored until " + toInstant(untilMillis)
                     + ". A new " + label + " with that name does not have its "
                     + (this == TOPIC ? "messages" : "offsets")
                     + ". To get them back, run '" + undeleteCommand("--replace", name) + "'";
@@ -80,7 +81,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
             List<String> warnings = new ArrayList<>();
             Map<String, Long> restorable = new TreeMap<>();
             for (var response : admin.inParallel(
-                    groups, brokerGroup -> admin.forGroup(brokerGroup).deleted(this == GROUP, filter))) {
+                    groups, brokerGroup -> admin.forGroup(brokerGroup).listDeletedResources(this == GROUP, filter))) {
                 try {
                     response.get().forEach(info -> restorable.merge(info.getName(), info.getUntilMillis(), Math::max));
                 } catch (CommandFailure e) {
@@ -107,7 +108,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
                     .query(
                             admin,
                             fanOut.groups(admin),
-                            brokerGroup -> admin.forGroup(brokerGroup).deleted(this == GROUP, name))
+                            brokerGroup -> admin.forGroup(brokerGroup).listDeletedResources(this == GROUP, name))
                     .stream()
                     .flatMap(part -> part.response().stream().map(info -> new DeletedResource(info, part.group())))
                     .sorted(NEWEST_FIRST)
@@ -116,7 +117,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
     }
 
     /** Converts the deadline of an undo period to an instant, truncated to seconds for display. */
-    public static Instant time(long millis) {
+    public static Instant toInstant(long millis) {
         return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS);
     }
 
@@ -150,11 +151,12 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
 
     private Optional<DeletedResource> closestDeletionIn(Group group, List<DeletedResource> all) {
         return all.stream()
-                .filter(other -> other.brokerGroup.equals(group) && distanceMillis(other) <= SAME_DELETION_MILLIS)
-                .min(Comparator.comparingLong(this::distanceMillis));
+                .filter(other -> other.brokerGroup.equals(group)
+                        && deletionTimeDifferenceMillis(other) <= RELATED_DELETION_WINDOW_MILLIS)
+                .min(Comparator.comparingLong(this::deletionTimeDifferenceMillis));
     }
 
-    private long distanceMillis(DeletedResource other) {
+    private long deletionTimeDifferenceMillis(DeletedResource other) {
         return Math.abs(expiryMillis() - other.expiryMillis());
     }
 }

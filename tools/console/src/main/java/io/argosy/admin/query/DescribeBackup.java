@@ -46,7 +46,8 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
         /** Describes the grace period in which a wrong window can be corrected, if one is running. */
         public Optional<String> gracePeriod() {
             return earliestRestoreTime(backup.getGraceUntilMillis())
-                    .map(until -> "history older than " + windowText(backup) + " is deleted after a grace period of"
+                    .map(until -> "history older than " + restoreWindowText(backup)
+                            + " is deleted after a grace period of"
                             + " one hour, which ends at " + until + ". To keep more, run 'argosy backup alter --window"
                             + " DURATION' before then");
         }
@@ -61,11 +62,12 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                 lines.add("the daily verification found a problem: " + backup.getDamage());
             }
             for (BackupGap gap : backup.getGapsList()) {
-                lines.add("gap: no time after " + time(gap.getFromMillis()).orElse("the start")
-                        + time(gap.getUntilMillis())
-                                .map(until -> " and before " + until)
-                                .orElse("")
-                        + " can be restored");
+                lines.add(
+                        "gap: no time after " + formatTime(gap.getFromMillis()).orElse("the start")
+                                + formatTime(gap.getUntilMillis())
+                                        .map(until -> " and before " + until)
+                                        .orElse("")
+                                + " can be restored");
             }
             return lines.stream().map(ControlCharEscaper::escape).toList();
         }
@@ -74,8 +76,8 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
     private static final OutputFields<BackupGap> GAP_FIELDS = new OutputFields<BackupGap>()
             .json("firstIndex", BackupGap::getFirstIndex)
             .json("lastIndex", BackupGap::getLastIndex)
-            .json("from", gap -> time(gap.getFromMillis()))
-            .json("until", gap -> time(gap.getUntilMillis()));
+            .json("from", gap -> formatTime(gap.getFromMillis()))
+            .json("until", gap -> formatTime(gap.getUntilMillis()));
 
     public static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson("BROKER GROUP", "brokerGroup", Row::brokerGroup)
@@ -88,29 +90,32 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                     "restorableFrom",
                     row -> earliestRestoreTime(row.backup.getRestorableFromMillis()),
                     ColumnLayout.PLAIN.dropOrder(2))
-            .json("archivedUntil", row -> time(row.backup.getArchivedMillis()))
+            .json("archivedUntil", row -> formatTime(row.backup.getArchivedMillis()))
             .json("archivedIndex", row -> row.backup.getArchivedIndex())
             .column("GAPS", row -> row.backup.getGapsCount())
-            .json("gaps", row -> GAP_FIELDS.array(row.backup.getGapsList()))
-            .column("SIZE", row -> TextFormatting.size(row.backup.getSizeBytes()), ColumnLayout.PLAIN.dropOrder(1))
+            .json("gaps", row -> GAP_FIELDS.toJsonArray(row.backup.getGapsList()))
+            .column(
+                    "SIZE",
+                    row -> TextFormatting.formatSize(row.backup.getSizeBytes()),
+                    ColumnLayout.PLAIN.dropOrder(1))
             .json("sizeBytes", row -> row.backup.getSizeBytes())
             .json("windowMillis", row -> row.backup.getWindowMillis())
-            .json("graceUntil", row -> time(row.backup.getGraceUntilMillis()))
+            .json("graceUntil", row -> formatTime(row.backup.getGraceUntilMillis()))
             .jsonIfSet("handOverMark", row -> row.backup.getHandOverMark())
             .jsonIfSet("url", row -> row.backup.getUrl())
             .json("encrypted", row -> row.backup.getEncrypted())
             .jsonIfSet("timeline", row -> row.backup.getTimeline())
-            .json("checkpoint", row -> time(row.backup.getCheckpointMillis()))
-            .json("verified", row -> time(row.backup.getVerifiedMillis()))
+            .json("checkpoint", row -> formatTime(row.backup.getCheckpointMillis()))
+            .json("verified", row -> formatTime(row.backup.getVerifiedMillis()))
             .jsonIfSet("damage", row -> row.backup.getDamage())
             .jsonIfSet("problem", row -> row.backup.getProblem());
 
     /** Returns how far back the backup must be restorable, in command-line notation such as "7d" or "90m". */
-    public static String windowText(BackupInfo backup) {
+    public static String restoreWindowText(BackupInfo backup) {
         return Durations.format(backup.getWindowMillis());
     }
 
-    private static Optional<String> time(long millis) {
+    private static Optional<String> formatTime(long millis) {
         return millis == 0
                 ? Optional.empty()
                 : Optional.of(Instant.ofEpochMilli(millis).toString());
@@ -130,7 +135,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
         DescribeReplicaResponse first = admin.describe(group);
         DescribeReplicaResponse replica = isLeader(first)
                 ? first
-                : admin.describeEach(group).stream()
+                : admin.describeEachReplica(group).stream()
                         .flatMap(result -> result.response().stream())
                         .filter(DescribeBackup::isLeader)
                         .findFirst()
@@ -150,6 +155,6 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
-                "Backup", fanOut.list(admin, group -> List.of(of(admin, group)), (row, name) -> row), FIELDS);
+                "Backup", fanOut.queryRows(admin, group -> List.of(of(admin, group)), (row, name) -> row), FIELDS);
     }
 }

@@ -55,7 +55,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
         @Override
         public ObjectNode json() {
             ObjectNode body =
-                    JsonDocuments.object().put("healthy", health.problems().isEmpty());
+                    JsonDocuments.newObject().put("healthy", health.problems().isEmpty());
             health.problems().forEach(body.putArray("problems")::add);
             ArrayNode groups = body.putArray("groups");
             for (Group group : cluster.groups()) {
@@ -69,7 +69,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                                 "leaderId",
                                 ObservedReplica.leaderId(group, observed).orElse(0))
                         .put("leaving", group.leaving())
-                        .set("replicas", REPLICAS.array(replicas.toList()));
+                        .set("replicas", REPLICAS.toJsonArray(replicas.toList()));
             }
             health.notes().forEach(body.putArray("notes")::add);
             ArrayNode issues = body.putArray("troubles");
@@ -87,7 +87,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
         try (RetryingClusterClient client = config.client()) {
             cluster = client.describe();
         }
-        List<ObservedReplica> observed = names(cluster.groups());
+        List<ObservedReplica> observed = replicasWithoutStatus(cluster.groups());
         List<HealthIssue> waiting = List.of();
         String problem = "";
         if (config.hasAdminCredentials()) {
@@ -113,7 +113,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
         return new Result(cluster, observed, health, problem);
     }
 
-    private static List<ObservedReplica> names(List<Group> groups) {
+    private static List<ObservedReplica> replicasWithoutStatus(List<Group> groups) {
         return groups.stream()
                 .flatMap(group -> group.replicas().stream()
                         .map(replica -> new ObservedReplica(
@@ -125,7 +125,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
     private static List<ObservedReplica> queryReplicas(AdminClient admin, List<Group> groups) {
         List<ObservedReplica> observed = new ArrayList<>();
         List<CommandFailure> rejections = new ArrayList<>();
-        var responses = admin.inParallel(groups, admin::describeEach);
+        var responses = admin.inParallel(groups, admin::describeEachReplica);
         for (int i = 0; i < groups.size(); i++) {
             Group group = groups.get(i);
             for (ReplicaResult<DescribeReplicaResponse> result :
@@ -170,7 +170,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                     + (observed.isCorrupt() ? " DAMAGED" : "");
         }
 
-        String disk() {
+        String diskStateText() {
             return statusValue(DescribeReplicaResponse::getDiskState)
                     .map(state -> state.isEmpty() ? "-" : state)
                     .orElse(observed.problem().isEmpty() ? "-" : "?");
@@ -237,7 +237,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                             .status()
                             .filter(status -> status.getDiskBytes() > 0)
                             .map(DescribeReplicaResponse::getDiskFreeBytes))
-            .column("DISK", ReplicaRow::disk)
+            .column("DISK", ReplicaRow::diskStateText)
             .json("uptimeMillis", row -> row.statusValue(DescribeReplicaResponse::getUptimeMillis))
             .json("clockAheadMillis", row -> row.statusValue(DescribeReplicaResponse::getClockAheadMillis))
             .json("argosy", row -> row.statusValue(DescribeReplicaResponse::getVersion))
@@ -248,5 +248,5 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
                             .status()
                             .filter(DescribeReplicaResponse::hasCatchup)
                             .map(status -> CATCHUP.json(status.getCatchup())))
-            .json("damage", row -> row.statusValue(status -> DAMAGE.array(status.getDamageList())));
+            .json("damage", row -> row.statusValue(status -> DAMAGE.toJsonArray(status.getDamageList())));
 }

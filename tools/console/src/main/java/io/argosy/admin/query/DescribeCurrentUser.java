@@ -33,7 +33,7 @@ public record DescribeCurrentUser() implements ClusterQuery.Admin<DescribeCurren
 
         @Override
         public ObjectNode json() {
-            return JsonDocuments.object()
+            return JsonDocuments.newObject()
                     .put("user", caller.getUser())
                     .put("superuser", caller.getSuperuser())
                     .put("access", AccessControlMode.of(caller.getAccess()).label());

@@ -31,8 +31,8 @@ import java.util.function.Function;
 /** Describes the offsets, failures, filters and settings of a consumer group in all broker groups. */
 public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeGroup.Result> {
 
-    /** @param multiGroup whether several broker groups have the consumer group */
-    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean multiGroup) {}
+    /** @param hasMultipleBrokerGroups whether several broker groups have the consumer group */
+    public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean hasMultipleBrokerGroups) {}
 
     public static final OutputFields<QueueOffsets> OFFSET_FIELDS = new OutputFields<QueueOffsets>()
             .columnAndJson("TOPIC", "topic", row -> row.queue.getTopic())
@@ -57,7 +57,10 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                     row -> row.queue.getDeletedUnread(),
                     ColumnLayout.PLAIN.dropOrder(1))
             .json("brokerGroup", QueueOffsets::brokerGroup)
-            .column("BROKER GROUP", row -> row.multiGroup ? row.brokerGroup : "", ColumnLayout.SPARSE.dropOrder(4));
+            .column(
+                    "BROKER GROUP",
+                    row -> row.hasMultipleBrokerGroups ? row.brokerGroup : "",
+                    ColumnLayout.SPARSE.dropOrder(4));
 
     public record FailingMessageRow(FailingMessage message, String brokerGroup) {}
 
@@ -120,7 +123,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new Result(
                 name,
-                fanOut.request(
+                fanOut.queryWithLeaderCheck(
                         admin,
                         fanOut.groups(admin),
                         brokerGroup -> admin.forGroup(brokerGroup).describeGroup(name)));
@@ -130,7 +133,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
     public record Result(String name, List<GroupResult<DescribeGroupResponse>> results) implements QueryResult {
 
         public List<QueueOffsets> queues() {
-            return BrokerGroupFanOut.rows(
+            return BrokerGroupFanOut.toRows(
                     results,
                     DescribeGroupResponse::getQueuesList,
                     (queue, where) -> new QueueOffsets(queue, where, results.size() > 1));
@@ -148,18 +151,18 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         }
 
         public List<FailingMessageRow> failingMessages() {
-            return BrokerGroupFanOut.rows(results, DescribeGroupResponse::getFailingList, FailingMessageRow::new);
+            return BrokerGroupFanOut.toRows(results, DescribeGroupResponse::getFailingList, FailingMessageRow::new);
         }
 
         /** Returns the failure counts, most frequent first. */
         public List<FailureCountRow> failures() {
             List<FailureCountRow> failures =
-                    BrokerGroupFanOut.rows(results, DescribeGroupResponse::getFailuresList, FailureCountRow::new);
+                    BrokerGroupFanOut.toRows(results, DescribeGroupResponse::getFailuresList, FailureCountRow::new);
             failures.sort(Comparator.comparingLong(row -> -row.failure.getMessages()));
             return failures;
         }
 
-        public List<MemberConflict> conflicts() {
+        public List<MemberConflict> memberConflicts() {
             return AggregatedGroupStats.distinctConflicts(collectItems(DescribeGroupResponse::getConflictsList));
         }
 
@@ -192,7 +195,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         }
 
         private <T> List<T> collectItems(Function<DescribeGroupResponse, List<T>> items) {
-            return BrokerGroupFanOut.rows(results, items, (item, where) -> item);
+            return BrokerGroupFanOut.toRows(results, items, (item, where) -> item);
         }
 
         @Override
@@ -202,23 +205,24 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
 
         @Override
         public ObjectNode json() {
-            ObjectNode body =
-                    JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(results));
-            body.set("queues", OFFSET_FIELDS.array(queues()));
+            ObjectNode body = JsonDocuments.newObject()
+                    .put("name", name)
+                    .put("brokerGroup", BrokerGroupFanOut.formatGroupNames(results));
+            body.set("queues", OFFSET_FIELDS.toJsonArray(queues()));
             body.put("lag", lag());
             retries()
                     .ifPresent(retries ->
                             body.put("pendingRetries", retries.messages()).put("dueRetries", retries.dueCount()));
-            body.set("failing", FAILING.array(failingMessages()));
-            body.set("failures", FAILURES.array(failures()));
-            body.set("filters", FILTERS.array(collectItems(DescribeGroupResponse::getFiltersList)));
+            body.set("failing", FAILING.toJsonArray(failingMessages()));
+            body.set("failures", FAILURES.toJsonArray(failures()));
+            body.set("filters", FILTERS.toJsonArray(collectItems(DescribeGroupResponse::getFiltersList)));
             body.set(
                     "refusedFilters",
-                    REJECTED_FILTER_FIELDS.array(collectItems(DescribeGroupResponse::getRefusedFiltersList)));
-            var absent =
-                    BrokerGroupFanOut.rows(results, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
-            body.set("absentFilters", OFFLINE_FILTERS.array(absent));
-            body.set("conflicts", CONFLICTS.array(conflicts()));
+                    REJECTED_FILTER_FIELDS.toJsonArray(collectItems(DescribeGroupResponse::getRefusedFiltersList)));
+            var absent = BrokerGroupFanOut.toRows(
+                    results, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
+            body.set("absentFilters", OFFLINE_FILTERS.toJsonArray(absent));
+            body.set("conflicts", CONFLICTS.toJsonArray(memberConflicts()));
             body.put("broadcasting", isBroadcasting());
             results.forEach(part ->
                     GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));

@@ -20,9 +20,9 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
     /**
      * The offset range of one queue.
      *
-     * @param multiGroup whether the topic spans several broker groups
+     * @param hasMultipleBrokerGroups whether the topic spans several broker groups
      */
-    public record Queue(QueueInfo info, String brokerGroup, boolean multiGroup) {}
+    public record Queue(QueueInfo info, String brokerGroup, boolean hasMultipleBrokerGroups) {}
 
     public static final OutputFields<Queue> QUEUES = new OutputFields<Queue>()
             .columnAndJson("QUEUE", "queueId", queue -> queue.info.getQueueId())
@@ -31,18 +31,21 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .columnAndJson("MAX OFFSET", "maxOffset", queue -> queue.info.getMaxOffset())
             .columnAndJson("MESSAGES", "messages", queue -> queue.info.getMaxOffset() - queue.info.getMinOffset())
             .json("brokerGroup", Queue::brokerGroup)
-            .column("BROKER GROUP", queue -> queue.multiGroup ? queue.brokerGroup : "", ColumnLayout.SPARSE);
+            .column(
+                    "BROKER GROUP",
+                    queue -> queue.hasMultipleBrokerGroups ? queue.brokerGroup : "",
+                    ColumnLayout.SPARSE);
 
     public record StorageUsage(String brokerGroup, TopicUsage usage) {}
 
     public static final OutputFields<StorageUsage> USAGE_FIELDS = new OutputFields<StorageUsage>()
             .columnAndJson("BROKER GROUP", "brokerGroup", StorageUsage::brokerGroup)
             .json(StorageUsage::usage, TopicUsage.JSON_FIELDS)
-            .column("STORED", space -> space.usage.storedText())
-            .column("UNREAD", space -> space.usage.unreadText())
-            .column("SAVED", space -> space.usage.savedText(), ColumnLayout.PLAIN.dropOrder(1))
-            .column("SHARE", space -> space.usage.shareText(), ColumnLayout.PLAIN.dropOrder(2))
-            .column("PROTECTED", space -> space.usage.protectedText());
+            .column("STORED", space -> space.usage.formatStoredBytes())
+            .column("UNREAD", space -> space.usage.formatUnreadBytes())
+            .column("SAVED", space -> space.usage.formatBytesSavedFromRetention(), ColumnLayout.PLAIN.dropOrder(1))
+            .column("SHARE", space -> space.usage.formatProtectedBytesMax(), ColumnLayout.PLAIN.dropOrder(2))
+            .column("PROTECTED", space -> space.usage.formatUnreadProtection());
 
     /**
      * The description of the topic.
@@ -50,18 +53,19 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
      * @param logs the logs of the topic's broker groups; empty if the caller may not describe the cluster
      */
     public record Result(
-            TopicSettingsByBrokerGroup topic, List<Queue> queues, List<StorageUsage> spaces, List<LogUsage> logs)
+            TopicSettingsByBrokerGroup topic, List<Queue> queues, List<StorageUsage> storageUsages, List<LogUsage> logs)
             implements QueryResult {
 
-        private TopicUsage total() {
-            return TopicUsage.sum(spaces.stream().map(StorageUsage::usage).toList());
+        private TopicUsage totalUsage() {
+            return TopicUsage.sum(
+                    storageUsages.stream().map(StorageUsage::usage).toList());
         }
 
         /** Returns a row for each broker group, and a row with the sums if there are several. */
         public List<StorageUsage> usageRows() {
-            return spaces.size() == 1
-                    ? spaces
-                    : Stream.concat(spaces.stream(), Stream.of(new StorageUsage("(total)", total())))
+            return storageUsages.size() == 1
+                    ? storageUsages
+                    : Stream.concat(storageUsages.stream(), Stream.of(new StorageUsage("(total)", totalUsage())))
                             .toList();
         }
 
@@ -72,10 +76,10 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
 
         @Override
         public ObjectNode json() {
-            ObjectNode json = TopicUsage.JSON_FIELDS.addTo(topic.json(), total());
-            json.set("spaceList", USAGE_FIELDS.array(spaces));
-            json.set("logList", LogUsage.FIELDS.array(logs));
-            return json.set("queueList", QUEUES.array(queues));
+            ObjectNode json = TopicUsage.JSON_FIELDS.addTo(topic.json(), totalUsage());
+            json.set("spaceList", USAGE_FIELDS.toJsonArray(storageUsages));
+            json.set("logList", LogUsage.FIELDS.toJsonArray(logs));
+            return json.set("queueList", QUEUES.toJsonArray(queues));
         }
     }
 
@@ -85,7 +89,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
                 .setName(name)
                 .setWithSpace(true)
                 .build();
-        var parts = fanOut.request(
+        var parts = fanOut.queryWithLeaderCheck(
                 admin,
                 fanOut.groups(admin),
                 brokerGroup -> admin.forGroup(brokerGroup).call(AdminGrpc.getDescribeTopicMethod(), request));
@@ -103,7 +107,7 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
         }
         return new Result(
                 TopicSettingsByBrokerGroup.of(parts, DescribeTopicResponse::getTopic),
-                BrokerGroupFanOut.rows(
+                BrokerGroupFanOut.toRows(
                         parts,
                         DescribeTopicResponse::getQueuesList,
                         (queue, group) -> new Queue(queue, group, parts.size() > 1)),

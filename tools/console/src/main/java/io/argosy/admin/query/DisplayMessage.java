@@ -46,7 +46,7 @@ public record DisplayMessage(
      * The body and metadata of a message.
      *
      * @param attempt the delivery attempt, if the message was received
-     * @param text the body as text; empty if it is not valid UTF-8
+     * @param bodyText the body as text; empty if it is not valid UTF-8
      * @param bodyProblem the permission that the caller lacks to see the keys, properties and body; empty if there is none
      */
     public record Content(
@@ -59,7 +59,7 @@ public record DisplayMessage(
             Collection<String> keys,
             Map<String, String> properties,
             ByteBuffer body,
-            Optional<String> text,
+            Optional<String> bodyText,
             String bodyProblem) {
 
         public static final OutputFields<Content> FIELDS = new OutputFields<Content>()
@@ -71,7 +71,7 @@ public record DisplayMessage(
                 .json("traceParent", Content::traceParent)
                 .json("keys", Content::keys)
                 .json("properties", Content::properties)
-                .json("body", content -> content.text.filter(text -> content.bodyProblem.isEmpty()))
+                .json("body", content -> content.bodyText.filter(text -> content.bodyProblem.isEmpty()))
                 .json("bodyBase64", Content::base64Body)
                 .jsonIfSet("lacks", Content::bodyProblem);
 
@@ -116,7 +116,7 @@ public record DisplayMessage(
         }
 
         private Optional<String> base64Body() {
-            if (text.isPresent() || !bodyProblem.isEmpty()) {
+            if (bodyText.isPresent() || !bodyProblem.isEmpty()) {
                 return Optional.empty();
             }
             byte[] bytes = new byte[body.remaining()];
@@ -136,7 +136,7 @@ public record DisplayMessage(
             .json("queueId", DisplayMessage::queueId)
             .json("queueOffset", DisplayMessage::offset)
             .json("waits", message -> message.isInQueue() ? Optional.empty() : Optional.of(true))
-            .json("parked", message -> Optional.of(true).filter(yes -> message.isParked()))
+            .json("parked", message -> Optional.of(true).filter(yes -> message.isParkedTransaction()))
             .json("due", DisplayMessage::dueAt)
             .columnAndJson("STORED", "storedAt", DisplayMessage::storedAt)
             .json(DisplayMessage::content, Content.FIELDS)
@@ -201,8 +201,8 @@ public record DisplayMessage(
         return offset.isPresent();
     }
 
-    public boolean isParked() {
-        return !isInQueue() && dueAt.isEmpty() && MessageTraceFormat.isParked(storedAt);
+    public boolean isParkedTransaction() {
+        return !isInQueue() && dueAt.isEmpty() && MessageTraceFormat.isParkedTransaction(storedAt);
     }
 
     public boolean isDeadLetter() {
@@ -210,7 +210,7 @@ public record DisplayMessage(
     }
 
     /** Returns a key that a message shares with its dead-letter and redriven copies. */
-    List<String> originalKey() {
+    List<String> identitySharedByCopies() {
         return List.of(brokerGroup, id, isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic);
     }
 
@@ -218,7 +218,10 @@ public record DisplayMessage(
     public String location() {
         return offset.map(known -> "queue " + queueId + ", offset " + known)
                 .or(() -> dueAt.map(time -> "scheduled for " + time))
-                .orElse(isParked() ? MessageTraceFormat.PARKED_TEXT : "waiting for its transaction to commit");
+                .orElse(
+                        isParkedTransaction()
+                                ? MessageTraceFormat.PARKED_TRANSACTION_TEXT
+                                : "waiting for its transaction to commit");
     }
 
     public String keys() {
@@ -230,7 +233,7 @@ public record DisplayMessage(
     }
 
     /** Returns the consumer's error text of a dead-letter message, or an empty string. */
-    public String failure() {
+    public String failureText() {
         return content.properties.getOrDefault(DeadLetterProperties.FAILURE, "");
     }
 
@@ -239,7 +242,7 @@ public record DisplayMessage(
         if (!content.bodyProblem.isEmpty()) {
             return "(not shown: requires permission to " + content.bodyProblem + ")";
         }
-        return content.text.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
+        return content.bodyText.orElseGet(() -> "(" + content.body.remaining() + " bytes that are not text)");
     }
 
     /** Returns the body as one line, with control characters escaped. */

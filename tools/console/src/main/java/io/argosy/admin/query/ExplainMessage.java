@@ -28,13 +28,13 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
          * Returns whether the message belongs to a transaction that has been open for too long, which is called parked.
          * Returns false if the message's history is incomplete, because the commit may be in the missing part.
          */
-        public boolean isParked() {
+        public boolean isParkedTransaction() {
             return !history.getPartial()
                     && history.getEventsList().stream()
                             .filter(event -> !event.getWhat().equals("SENT_AGAIN"))
                             .reduce((older, newer) -> newer)
                             .filter(last -> last.getWhat().equals("WAITS_FOR_COMMIT")
-                                    && MessageTraceFormat.isParked(Instant.ofEpochMilli(last.getMillis())))
+                                    && MessageTraceFormat.isParkedTransaction(Instant.ofEpochMilli(last.getMillis())))
                             .isPresent();
         }
 
@@ -46,30 +46,30 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
         @Override
         public ObjectNode json() {
             Message message = DisplayMessage.parse(history.getMessage());
-            ObjectNode body = JsonDocuments.object()
+            ObjectNode body = JsonDocuments.newObject()
                     .put("messageId", message.getSystemProperties().getMessageId())
                     .put("brokerGroup", brokerGroup)
                     .put("whole", !history.getPartial());
-            if (isParked()) {
+            if (isParkedTransaction()) {
                 body.put("parked", true);
             }
             Content.FIELDS.addTo(body, Content.of(message, history.getLacks()));
-            body.set("events", MessageTraceFormat.EVENTS.array(history.getEventsList()));
-            body.set("groups", MessageTraceFormat.FATES.array(history.getFatesList()));
-            return body.set("outcomes", MessageDeliveryOutcome.FIELDS.array(MessageDeliveryOutcome.of(history)));
+            body.set("events", MessageTraceFormat.EVENTS.toJsonArray(history.getEventsList()));
+            body.set("groups", MessageTraceFormat.FATES.toJsonArray(history.getFatesList()));
+            return body.set("outcomes", MessageDeliveryOutcome.FIELDS.toJsonArray(MessageDeliveryOutcome.of(history)));
         }
     }
 
     @Override
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<GroupResult<ExplainMessageResponse>> parts = new ArrayList<>();
-        for (String wanted : MessageFinder.ids(id)) {
+        for (String wanted : MessageFinder.idSpellings(id)) {
             if (parts.stream().allMatch(part -> part.response().getMessage().isEmpty())) {
                 ExplainMessageRequest request = ExplainMessageRequest.newBuilder()
                         .setMessageId(wanted)
                         .setGroup(group)
                         .build();
-                parts.addAll(fanOut.request(admin, stub -> stub.explainMessage(request)));
+                parts.addAll(fanOut.queryWithLeaderCheck(admin, stub -> stub.explainMessage(request)));
             }
         }
         if (!group.isEmpty() && parts.stream().allMatch(part -> lacksGroup(part.response()))) {
@@ -99,6 +99,7 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
                 DescribeGroupRequest.newBuilder().setName(group).build();
         CommandFailure.emptyOnFailure(
                 CommandFailure::isUnreachable,
-                () -> new BrokerGroupFanOut(said -> {}).request(admin, stub -> stub.describeGroup(request)));
+                () -> new BrokerGroupFanOut(said -> {})
+                        .queryWithLeaderCheck(admin, stub -> stub.describeGroup(request)));
     }
 }

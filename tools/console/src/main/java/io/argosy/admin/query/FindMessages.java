@@ -24,19 +24,19 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
     /**
      * The messages that the search found.
      *
-     * @param states the state of each message in its consumer groups; present only for a search of all topics
+     * @param deliveryOutcomes the state of each message in its consumer groups; present only for a search of all topics
      */
-    public record Result(MessageFinder.Result matches, Optional<List<MessageWithOutcomes>> states)
+    public record Result(MessageFinder.Result matches, Optional<List<MessageWithOutcomes>> deliveryOutcomes)
             implements QueryResult {
         public ListResult<?> listing() {
-            return states.isPresent()
-                    ? new ListResult<>("Message", states.get(), MessageWithOutcomes.FIELDS)
+            return deliveryOutcomes.isPresent()
+                    ? new ListResult<>("Message", deliveryOutcomes.get(), MessageWithOutcomes.FIELDS)
                     : new ListResult<>("Message", matches.messages(), DisplayMessage.FIELDS);
         }
 
         /** Returns the number of found messages whose delivery state could not be looked up before the timeout. */
-        public long unknownStateCount() {
-            return states.orElse(List.of()).stream()
+        public long unknownOutcomeCount() {
+            return deliveryOutcomes.orElse(List.of()).stream()
                     .filter(outcomes -> outcomes.outcomes().isEmpty())
                     .count();
         }
@@ -57,10 +57,10 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
      *
      * @throws CommandFailure if the time range is invalid
      */
-    public FindMessagesRequest request() {
-        long fromMillis = millis("--from", fromTime);
-        long toMillis = millis("--to", toTime);
-        CommandFailure.usageIf(
+    public FindMessagesRequest buildRequest() {
+        long fromMillis = parseTimeMillis("--from", fromTime);
+        long toMillis = parseTimeMillis("--to", toTime);
+        CommandFailure.throwUsageErrorIf(
                 !toTime.isEmpty() && fromMillis >= toMillis,
                 "--from " + fromTime + " must be earlier than --to " + toTime);
         return filter.toBuilder()
@@ -71,7 +71,7 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
 
     @Override
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
-        FindMessagesRequest request = request();
+        FindMessagesRequest request = buildRequest();
         List<Group> groups = admin.groups();
         MessageFinder.Result found = new MessageFinder(admin, fanOut).find(groups, request, limit);
         Result result = new Result(
@@ -79,14 +79,14 @@ public record FindMessages(FindMessagesRequest filter, String fromTime, String t
                 filter.getTopic().isEmpty()
                         ? Optional.of(MessageWithOutcomes.of(found.messages(), admin, groups, admin.timeout()))
                         : Optional.empty());
-        if (!found.complete() || result.unknownStateCount() > 0) {
+        if (!found.complete() || result.unknownOutcomeCount() > 0) {
             fanOut.markPartial();
         }
         return result;
     }
 
     /** Parses a time option into epoch milliseconds, or returns 0 if it is empty. */
-    private static long millis(String option, String text) {
+    private static long parseTimeMillis(String option, String text) {
         if (text.isEmpty()) {
             return 0;
         }

@@ -29,7 +29,7 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
             .json(
                     "left",
                     row -> row.drainStatus.map(
-                            drainStatus -> drainStatus.fields().array(drainStatus.items())))
+                            drainStatus -> drainStatus.remainingItemFields().toJsonArray(drainStatus.remainingItems())))
             .json(
                     "passedProducers",
                     row -> row.drainStatus.map(

@@ -37,12 +37,12 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             return client.getEnd() == ClientEnd.CLIENT_END_NONE;
         }
 
-        public Instant time(long millisAgo) {
+        public Instant toInstant(long millisAgo) {
             return now.minusMillis(millisAgo).truncatedTo(ChronoUnit.SECONDS);
         }
 
         /** Extracts a value from a disconnected client. Returns empty for a connected client. */
-        public <V> Optional<V> ifDisconnected(Function<ClientInfo, V> value) {
+        public <V> Optional<V> valueIfDisconnected(Function<ClientInfo, V> value) {
             return isConnected() ? Optional.empty() : Optional.of(value.apply(client));
         }
 
@@ -71,7 +71,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             .json("clientVersion", row -> row.client.getVersion())
             .json("address", row -> row.client.getAddress())
             .json("replica", row -> row.client.getReplicaId())
-            .json("lastHeard", row -> row.time(row.client.getSilentMillis()))
+            .json("lastHeard", row -> row.toInstant(row.client.getSilentMillis()))
             .json("connected", Row::isConnected)
             .json("takenPerSecond", Row::consumedPerSecond)
             .column(
@@ -79,11 +79,11 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
                     row -> row.consumedPerSecond().filter(taken -> row.isConnected()),
                     ColumnLayout.SPARSE.dropOrder(5))
             .column("LAST SEEN", row -> formatAge(row.client.getSilentMillis()), ColumnLayout.PLAIN.dropOrder(4))
-            .json("leftAt", row -> row.ifDisconnected(client -> row.time(client.getLeftMillis())))
-            .json("left", row -> row.ifDisconnected(client -> row.closedNormally() ? "goodbye" : "silence"))
+            .json("leftAt", row -> row.valueIfDisconnected(client -> row.toInstant(client.getLeftMillis())))
+            .json("left", row -> row.valueIfDisconnected(client -> row.closedNormally() ? "goodbye" : "silence"))
             .column(
                     "DISCONNECTED",
-                    row -> row.ifDisconnected(client -> formatAge(client.getLeftMillis())
+                    row -> row.valueIfDisconnected(client -> formatAge(client.getLeftMillis())
                             + (row.closedNormally() ? ", closed normally" : ", timed out")),
                     ColumnLayout.SPARSE.wrapped())
             .column(
@@ -137,7 +137,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
-        List<Row> rows = fanOut.list(
+        List<Row> rows = fanOut.queryRows(
                 admin,
                 brokerGroup -> admin.forGroup(brokerGroup).clients(group),
                 (client, where) -> new Row(client, where, Instant.now()));
@@ -152,7 +152,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
         for (Row row : rows) {
             if (!row.isConnected()) {
                 String id = row.client.getClientId();
-                Instant at = row.time(row.client.getLeftMillis());
+                Instant at = row.toInstant(row.client.getLeftMillis());
                 left.putIfAbsent(id, new GroupMeasurements.DisconnectedConsumer(id, at, !row.closedNormally()));
             }
         }

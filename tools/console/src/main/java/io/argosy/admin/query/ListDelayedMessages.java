@@ -13,9 +13,9 @@ import java.util.List;
 /**
  * Lists the delayed messages that are due next. An empty topic or key matches all messages.
  *
- * @param count the maximum per broker group
+ * @param limit the maximum per broker group
  */
-public record ListDelayedMessages(String topic, String key, int count)
+public record ListDelayedMessages(String topic, String key, int limit)
         implements ClusterQuery.Admin<ListResult<ListDelayedMessages.Row>> {
 
     public record Row(TimerInfo timer, String brokerGroup) {}
@@ -38,11 +38,13 @@ public record ListDelayedMessages(String topic, String key, int count)
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ListTimersRequest request = ListTimersRequest.newBuilder()
                 .setTopic(topic)
-                .setLimit(count)
+                .setLimit(limit)
                 .setKey(key)
                 .build();
-        List<Row> rows = BrokerGroupFanOut.rows(
-                fanOut.request(admin, stub -> stub.listTimers(request)), ListTimersResponse::getTimersList, Row::new);
+        List<Row> rows = BrokerGroupFanOut.toRows(
+                fanOut.queryWithLeaderCheck(admin, stub -> stub.listTimers(request)),
+                ListTimersResponse::getTimersList,
+                Row::new);
         // Filter by message key here too, because older brokers ignore the key in the request.
         rows.removeIf(row -> !key.isEmpty() && !row.timer.getKeysList().contains(key));
         return new ListResult<>("Timer", rows, FIELDS);

@@ -18,7 +18,7 @@ public record ListDeletedResources(DeletedResource.Kind kind)
                 .columnAndJson("ID", "id", row -> row.info().getId())
                 .columnAndJson(
                         "BROKER GROUP", "brokerGroup", row -> row.brokerGroup().name(), ColumnLayout.PLAIN.dropOrder(2))
-                .columnAndJson("RESTORABLE UNTIL", "until", row -> DeletedResource.time(row.expiryMillis()));
+                .columnAndJson("RESTORABLE UNTIL", "until", row -> DeletedResource.toInstant(row.expiryMillis()));
         if (ofTopics) {
             fields.columnAndJson("MESSAGES", "messages", row -> row.info().getMessages());
         }
@@ -27,6 +27,6 @@ public record ListDeletedResources(DeletedResource.Kind kind)
                 ofTopics ? "consumerGroups" : "topics",
                 row -> row.info().getProgressList(),
                 ColumnLayout.PLAIN.dropOrder(1).wrapped());
-        return new ListResult<>("Deleted" + kind.json, kind.find(admin, fanOut, ""), fields);
+        return new ListResult<>("Deleted" + kind.jsonName, kind.find(admin, fanOut, ""), fields);
     }
 }

@@ -24,7 +24,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
     private static final OutputFields<TopicLag> TOPIC_LAG_FIELDS = new OutputFields<TopicLag>()
             .json("topic", topic -> topic.figures().getTopic())
             .json("lag", topic -> topic.figures().getLag())
-            .json("lagSeconds", TopicLag::seconds)
+            .json("lagSeconds", TopicLag::oldestUnreadAgeSeconds)
             .json("inFlight", topic -> topic.figures().getInFlight())
             .json("subscribed", topic -> topic.figures().getSubscribed())
             .json("done", topic -> detailedStatistic(topic, topic.figures().getDone()))
@@ -35,10 +35,11 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
             .json(
                     "absentFilters",
                     topic -> detailedStatistic(topic, topic.figures().getAbsentFilters()))
-            .json("allFailSince", TopicLag::allFailSince)
+            .json("allFailSince", TopicLag::allDeliveriesFailingSince)
             .json(
                     "allFailRefused",
-                    topic -> topic.allFailSince().map(any -> topic.figures().getAllFailRefused()));
+                    topic -> topic.allDeliveriesFailingSince()
+                            .map(any -> topic.figures().getAllFailRefused()));
 
     public static final OutputFields<GroupStatsSample> FIELDS = new OutputFields<GroupStatsSample>()
             .columnAndJson("GROUP", "name", GroupStatsSample::name)
@@ -48,7 +49,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     GroupStatsSample::brokerGroup,
                     ColumnLayout.PLAIN.atPosition(10).dropOrder(1))
             .columnAndJson("LAG", "lag", row -> statistic(row, GroupFigures::getLag), ColumnLayout.SPARSE)
-            .json("lagSeconds", row -> statistic(row, any -> row.total().seconds()))
+            .json("lagSeconds", row -> statistic(row, any -> row.totalLag().oldestUnreadAgeSeconds()))
             .column("LAG TIME", row -> row.oldestUnreadAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
             .json("lateAt", ListGroups::predictedLagTime)
             .column(
@@ -83,12 +84,15 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     "topics",
                     row -> statistic(row, GroupFigures::getTopicsList),
                     ColumnLayout.SPARSE.dropOrder(2).wrapped())
-            .json("byTopic", row -> statistic(row, any -> TOPIC_LAG_FIELDS.array(row.byTopic())))
+            .json("byTopic", row -> statistic(row, any -> TOPIC_LAG_FIELDS.toJsonArray(row.lagByTopic())))
             .json(
                     "refusedFilters",
                     row -> statistic(
-                            row, known -> DescribeGroup.REJECTED_FILTER_FIELDS.array(known.getRefusedFiltersList())))
-            .json("conflicts", row -> statistic(row, known -> DescribeGroup.CONFLICTS.array(known.getConflictsList())))
+                            row,
+                            known -> DescribeGroup.REJECTED_FILTER_FIELDS.toJsonArray(known.getRefusedFiltersList())))
+            .json(
+                    "conflicts",
+                    row -> statistic(row, known -> DescribeGroup.CONFLICTS.toJsonArray(known.getConflictsList())))
             .columnAndJson(
                     "CONSUMED/S",
                     "takenPerSecond",
@@ -105,8 +109,8 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     ColumnLayout.SPARSE.dropOrder(11))
             .column(
                     "BACKOFF SINCE",
-                    row -> row.byTopic().stream()
-                            .flatMap(topic -> topic.allFailSince().stream())
+                    row -> row.lagByTopic().stream()
+                            .flatMap(topic -> topic.allDeliveriesFailingSince().stream())
                             .min(Comparator.naturalOrder())
                             .map(LocalTimeFormat::format),
                     ColumnLayout.SPARSE.dropOrder(9))
@@ -125,7 +129,8 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
     public ListResult<GroupStatsSample> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
                 "ConsumerGroup",
-                fanOut.list(admin, brokerGroup -> admin.forGroup(brokerGroup).groups("", true), GroupStatsSample::new),
+                fanOut.queryRows(
+                        admin, brokerGroup -> admin.forGroup(brokerGroup).groups("", true), GroupStatsSample::new),
                 FIELDS);
     }
 

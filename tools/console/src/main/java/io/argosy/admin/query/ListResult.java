@@ -16,11 +16,11 @@ public record ListResult<T>(String itemKind, List<T> items, OutputFields<T> fiel
 
     @Override
     public ObjectNode json() {
-        return JsonDocuments.object().set("items", fields.array(items));
+        return JsonDocuments.newObject().set("items", fields.toJsonArray(items));
     }
 
     /** Formats the items as a table that is at most {@code width} characters wide. */
-    public String table(int width) {
+    public String renderTable(int width) {
         return TextTable.of(fields.headings(), fields.cells(items), width);
     }
 

@@ -45,7 +45,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
         }
 
         /** Returns the space that the topic takes in all its broker groups. */
-        public TopicUsage total() {
+        public TopicUsage usageAcrossBrokerGroups() {
             return totalUsage.orElseGet(this::usage);
         }
 
@@ -97,7 +97,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "RETENTION FROM",
                     "retentionFrom",
                     row -> row.oldRetentionValue(TopicInfo::getOldRetentionUntilMillis)
-                            .map(DeletedResource::time),
+                            .map(DeletedResource::toInstant),
                     ColumnLayout.SPARSE.dropOrder(1))
             .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.dropOrder(1))
             .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
@@ -105,7 +105,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "RESERVE",
                     row -> Optional.of(row.topic.settings().getReserveBytes())
                             .filter(bytes -> bytes > 0)
-                            .map(TextFormatting::size),
+                            .map(TextFormatting::formatSize),
                     ColumnLayout.SPARSE.dropOrder(4))
             .columnAndJson("TYPE", "type", Row::type)
             .columnAndJson("PERMISSION", "permission", Row::permission, ColumnLayout.PLAIN.dropOrder(4))
@@ -120,25 +120,28 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     row -> row.topic.figures().map(TopicFigures::getWritten),
                     ColumnLayout.SPARSE.atPosition(2).dropOrder(5))
             .json(Row::usage, TopicUsage.JSON_FIELDS)
-            .json("totalStoredBytes", row -> row.total().storedBytes())
-            .json("totalUnreadBytes", row -> row.total().unreadBytes())
+            .json("totalStoredBytes", row -> row.usageAcrossBrokerGroups().storedBytes())
+            .json("totalUnreadBytes", row -> row.usageAcrossBrokerGroups().unreadBytes())
             .json("logFreeBytes", row -> row.topic.log().map(LogSpace::getFreeBytes))
-            .column("STORED", row -> row.usageCell(TopicUsage::storedText), ColumnLayout.SPARSE.atPosition(3))
-            .column("UNREAD", row -> row.usageCell(TopicUsage::unreadText), ColumnLayout.SPARSE.atPosition(4))
+            .column("STORED", row -> row.usageCell(TopicUsage::formatStoredBytes), ColumnLayout.SPARSE.atPosition(3))
+            .column("UNREAD", row -> row.usageCell(TopicUsage::formatUnreadBytes), ColumnLayout.SPARSE.atPosition(4))
             .column(
                     "PROTECTED",
-                    row -> row.usageCell(TopicUsage::protectedText),
+                    row -> row.usageCell(TopicUsage::formatUnreadProtection),
                     ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
-            .column("TOTAL STORED", row -> row.totalUsage.map(TopicUsage::storedText), ColumnLayout.SPARSE.dropOrder(1))
+            .column(
+                    "TOTAL STORED",
+                    row -> row.totalUsage.map(TopicUsage::formatStoredBytes),
+                    ColumnLayout.SPARSE.dropOrder(1))
             .column(
                     "TOTAL UNREAD",
-                    row -> row.totalUsage.map(TopicUsage::unreadText),
+                    row -> row.totalUsage.map(TopicUsage::formatUnreadBytes),
                     ColumnLayout.SPARSE.dropOrder(1));
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
-        List<Row> rows =
-                fanOut.list(admin, brokerGroup -> admin.forGroup(brokerGroup).topics("", true), Row::new);
+        List<Row> rows = fanOut.queryRows(
+                admin, brokerGroup -> admin.forGroup(brokerGroup).topics("", true), Row::new);
         return new ListResult<>("Topic", withTotalUsage(rows), FIELDS);
     }
 

@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Lists up to {@code count} open transactions of each broker group, oldest first. */
-public record ListTransactions(boolean parkedOnly, int count)
+/** Lists up to {@code limit} open transactions of each broker group, oldest first. */
+public record ListTransactions(boolean parkedOnly, int limit)
         implements ClusterQuery.Admin<ListResult<ListTransactions.Row>> {
 
     public record Row(TransactionInfo transaction, String brokerGroup) {
@@ -22,7 +22,7 @@ public record ListTransactions(boolean parkedOnly, int count)
         }
     }
 
-    private static final ColumnLayout UNKNOWN_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
+    private static final ColumnLayout UNKNOWN_PLACEHOLDER_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson(
@@ -45,12 +45,12 @@ public record ListTransactions(boolean parkedOnly, int count)
                     "CHECKS",
                     "checks",
                     row -> row.leaderOnlyValue(row.transaction.getChecks()),
-                    UNKNOWN_LAYOUT.dropOrder(2))
+                    UNKNOWN_PLACEHOLDER_LAYOUT.dropOrder(2))
             .json("nextCheckMillis", row -> row.leaderOnlyValue(row.transaction.getNextCheckMillis()))
             .column(
                     "NEXT",
                     row -> row.leaderOnlyValue(nextCheckText(row.transaction.getNextCheckMillis())),
-                    UNKNOWN_LAYOUT.dropOrder(3))
+                    UNKNOWN_PLACEHOLDER_LAYOUT.dropOrder(3))
             .column("KEYS", row -> String.join(" ", row.transaction.getKeysList()), ColumnLayout.SPARSE);
 
     private static String nextCheckText(long millis) {
@@ -64,10 +64,10 @@ public record ListTransactions(boolean parkedOnly, int count)
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(parkedOnly)
-                .setLimit(count)
+                .setLimit(limit)
                 .build();
-        List<Row> rows = BrokerGroupFanOut.rows(
-                fanOut.request(admin, stub -> stub.listTransactions(request)),
+        List<Row> rows = BrokerGroupFanOut.toRows(
+                fanOut.queryWithLeaderCheck(admin, stub -> stub.listTransactions(request)),
                 ListTransactionsResponse::getTransactionsList,
                 Row::new);
         return new ListResult<>("Transaction", rows, FIELDS);

@@ -18,20 +18,23 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .json("freeBytes", log -> log.space.getFreeBytes())
             .json("limitBytes", log -> log.space.getLimitBytes())
             .json("trimBytes", log -> log.space.getTrimBytes())
-            .json("poolBytes", log -> log.poolSpace().map(LogSpace::getPoolBytes))
-            .json("poolUsedBytes", log -> log.poolSpace().map(LogSpace::getPoolUsedBytes))
-            .column("LOG SIZE", log -> TextFormatting.size(log.space.getLogBytes()))
-            .column("LOG FREE", log -> TextFormatting.size(log.space.getFreeBytes()))
-            .column("LOG LIMIT", log -> TextFormatting.size(log.space.getLimitBytes()), ColumnLayout.PLAIN.dropOrder(1))
+            .json("poolBytes", log -> log.spaceIfReservePoolExists().map(LogSpace::getPoolBytes))
+            .json("poolUsedBytes", log -> log.spaceIfReservePoolExists().map(LogSpace::getPoolUsedBytes))
+            .column("LOG SIZE", log -> TextFormatting.formatSize(log.space.getLogBytes()))
+            .column("LOG FREE", log -> TextFormatting.formatSize(log.space.getFreeBytes()))
+            .column(
+                    "LOG LIMIT",
+                    log -> TextFormatting.formatSize(log.space.getLimitBytes()),
+                    ColumnLayout.PLAIN.dropOrder(1))
             .column(
                     "TRIMMED FROM",
-                    log -> TextFormatting.size(log.space.getTrimBytes()),
+                    log -> TextFormatting.formatSize(log.space.getTrimBytes()),
                     ColumnLayout.PLAIN.dropOrder(2))
             .column(
                     "RESERVE POOL USED",
-                    log -> log.poolSpace()
-                            .map(pool -> TextFormatting.size(pool.getPoolUsedBytes()) + " of "
-                                    + TextFormatting.size(pool.getPoolBytes())),
+                    log -> log.spaceIfReservePoolExists()
+                            .map(pool -> TextFormatting.formatSize(pool.getPoolUsedBytes()) + " of "
+                                    + TextFormatting.formatSize(pool.getPoolBytes())),
                     ColumnLayout.SPARSE.dropOrder(3));
 
     /** Returns the logs that the rows of a topic listing report, sorted by broker group. */
@@ -43,7 +46,7 @@ public record LogUsage(String brokerGroup, LogSpace space) {
         return List.copyOf(byGroup.values());
     }
 
-    private Optional<LogSpace> poolSpace() {
+    private Optional<LogSpace> spaceIfReservePoolExists() {
         return Optional.of(space).filter(log -> log.getPoolBytes() > 0);
     }
 }

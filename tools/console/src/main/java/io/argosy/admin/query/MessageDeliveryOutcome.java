@@ -14,13 +14,17 @@ import java.util.Set;
  * copy of the message with its own delivery state, and this record summarizes all copies.
  *
  * @param fate the delivery state of the most relevant copy, preferring one that is still being delivered
- * @param deadLetters how often the message was dead-lettered
+ * @param deadLetterCount how often the message was dead-lettered
  * @param failure the consumer's error text, if the last attempt failed
- * @param wasDone whether the consumer group acknowledged the message earlier, although its current state differs
- * @param again whether the consumer group has received the message and will receive it again
+ * @param previouslyAcknowledged whether the consumer group acknowledged the message earlier, although its current state differs
+ * @param willBeRedelivered whether the consumer group has received the message and will receive it again
  */
 public record MessageDeliveryOutcome(
-        MessageFate fate, long deadLetters, String failure, boolean wasDone, boolean again) {
+        MessageFate fate,
+        long deadLetterCount,
+        String failure,
+        boolean previouslyAcknowledged,
+        boolean willBeRedelivered) {
 
     private static final String UNREAD = "UNREAD";
     private static final String IN_FLIGHT = "IN_WORK";
@@ -30,10 +34,10 @@ public record MessageDeliveryOutcome(
 
     public static final OutputFields<MessageDeliveryOutcome> FIELDS = new OutputFields<MessageDeliveryOutcome>()
             .json(MessageDeliveryOutcome::fate, MessageTraceFormat.FATES)
-            .json("deadLetters", outcome -> Optional.of(outcome.deadLetters).filter(count -> count > 0))
+            .json("deadLetters", outcome -> Optional.of(outcome.deadLetterCount).filter(count -> count > 0))
             .jsonIfSet("failure", MessageDeliveryOutcome::failure)
-            .json("wasDone", outcome -> Optional.of(true).filter(yes -> outcome.wasDone))
-            .json("again", outcome -> Optional.of(true).filter(yes -> outcome.again))
+            .json("wasDone", outcome -> Optional.of(true).filter(yes -> outcome.previouslyAcknowledged))
+            .json("again", outcome -> Optional.of(true).filter(yes -> outcome.willBeRedelivered))
             .json("text", MessageDeliveryOutcome::describe);
 
     /** Returns the outcomes, ordered by consumer group and topic. */
@@ -94,22 +98,22 @@ public record MessageDeliveryOutcome(
     public String describe() {
         boolean isDeadLetter = fate.getState().equals(DEAD_LETTER);
         String now = MessageTraceFormat.describe(fate);
-        if (isDeadLetter && deadLetters > 1) {
-            now = "moved to the dead-letter queue " + MessageTraceFormat.formatCount(deadLetters);
-        } else if (again && fate.getState().equals(UNREAD)) {
-            now = "will be redelivered from " + MessageTraceFormat.location(fate.getPlace());
+        if (isDeadLetter && deadLetterCount > 1) {
+            now = "moved to the dead-letter queue " + MessageTraceFormat.formatCount(deadLetterCount);
+        } else if (willBeRedelivered && fate.getState().equals(UNREAD)) {
+            now = "will be redelivered from " + MessageTraceFormat.formatLocation(fate.getPlace());
         }
         return now
                 + detailSuffix()
-                + (isDeadLetter || deadLetters == 0
+                + (isDeadLetter || deadLetterCount == 0
                         ? ""
-                        : "; it was dead-lettered " + MessageTraceFormat.formatCount(deadLetters));
+                        : "; it was dead-lettered " + MessageTraceFormat.formatCount(deadLetterCount));
     }
 
     /** Describes the outcome for a table cell, such as {@code billing: dead letter}. */
     public String summary() {
         String state = switch (fate.getState()) {
-            case UNREAD -> again ? "will be redelivered" : "not read yet";
+            case UNREAD -> willBeRedelivered ? "will be redelivered" : "not read yet";
             case IN_FLIGHT -> "in flight";
             case AWAITING_REDELIVERY ->
                 fate.getAttempts() == 0
@@ -119,7 +123,7 @@ public record MessageDeliveryOutcome(
             case "UNWANTED" -> "filtered out";
             case "PASSED_OVER" -> "skipped";
             case DEAD_LETTER ->
-                "dead letter" + (deadLetters == 1 ? "" : " " + MessageTraceFormat.formatCount(deadLetters));
+                "dead letter" + (deadLetterCount == 1 ? "" : " " + MessageTraceFormat.formatCount(deadLetterCount));
             default -> fate.getState();
         };
         return fate.getGroup() + ": " + state + detailSuffix();
@@ -127,7 +131,7 @@ public record MessageDeliveryOutcome(
 
     private String detailSuffix() {
         return MessageTraceFormat.failureSuffix(failure)
-                + (again && !fate.getState().equals(UNREAD) ? ", and will be redelivered" : "")
-                + (wasDone ? ", was acknowledged before" : "");
+                + (willBeRedelivered && !fate.getState().equals(UNREAD) ? ", and will be redelivered" : "")
+                + (previouslyAcknowledged ? ", was acknowledged before" : "");
     }
 }

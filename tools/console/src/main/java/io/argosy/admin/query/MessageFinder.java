@@ -56,9 +56,9 @@ public final class MessageFinder {
      *
      * @throws CommandFailure if the ID is empty, because the search would then match any message
      */
-    public static List<String> ids(String typed) {
+    public static List<String> idSpellings(String typed) {
         String id = typed.strip();
-        CommandFailure.usageIf(
+        CommandFailure.throwUsageErrorIf(
                 id.isEmpty(),
                 "the message ID is empty; specify an ID. 'argosy message list' shows the IDs of messages");
         String upper = id.toUpperCase(Locale.ROOT);
@@ -87,7 +87,8 @@ public final class MessageFinder {
         boolean complete = true;
         long readBytes = 0;
 
-        for (GroupResult<Result> part : fanOut.request(admin, groups, group -> find(group, request, limit, endNanos))) {
+        for (GroupResult<Result> part :
+                fanOut.queryWithLeaderCheck(admin, groups, group -> find(group, request, limit, endNanos))) {
             messages.addAll(part.response().messages);
             complete &= part.response().complete;
             readBytes += part.response().readBytes;
@@ -97,7 +98,7 @@ public final class MessageFinder {
         return new Result(messages.subList(0, Math.min(limit, messages.size())), complete, readBytes);
     }
 
-    private static boolean isInAllTopics(FindMessagesRequest request) {
+    private static boolean searchesAllTopics(FindMessagesRequest request) {
         return request.getTopic().isEmpty() && !request.getKey().isEmpty();
     }
 
@@ -109,7 +110,8 @@ public final class MessageFinder {
         Comparator<DisplayMessage> best =
                 Comparator.comparing(DisplayMessage::isDeadLetter).thenComparing(DisplayMessage::storedAt);
         Map<List<String>, DisplayMessage> originals = new LinkedHashMap<>();
-        messages.forEach(message -> originals.merge(message.originalKey(), message, BinaryOperator.minBy(best)));
+        messages.forEach(
+                message -> originals.merge(message.identitySharedByCopies(), message, BinaryOperator.minBy(best)));
         return new ArrayList<>(originals.values());
     }
 
@@ -119,7 +121,7 @@ public final class MessageFinder {
         } catch (CommandFailure e) {
             // An older broker responds "not found" to a search without a topic. Throw a different error, because the
             // caller would treat "not found" as an empty result.
-            if (isInAllTopics(request) && e.isNotFound()) {
+            if (searchesAllTopics(request) && e.isNotFound()) {
                 throw CommandFailure.unreachable("broker group " + group.name()
                         + " runs an older version that can search only one topic at a time: specify the topic");
             }
@@ -135,13 +137,13 @@ public final class MessageFinder {
         do {
             FindMessagesRequest page = request.toBuilder()
                     .setNext(next)
-                    .setLimit(isInAllTopics(request) ? Math.max(limit, PAGE_SIZE_MIN) : limit - messages.size())
+                    .setLimit(searchesAllTopics(request) ? Math.max(limit, PAGE_SIZE_MIN) : limit - messages.size())
                     .build();
             FindMessagesResponse response = fetchPage(group, page);
             for (FoundMessage found : response.getMessagesList()) {
                 messages.add(DisplayMessage.of(found, group.name()));
             }
-            if (isInAllTopics(request)) {
+            if (searchesAllTopics(request)) {
                 messages = deduplicateCopies(messages);
             }
             readBytes += response.getReadBytes();

@@ -17,7 +17,7 @@ public final class MessageTraceFormat {
             .json("queueOffset", place -> place.hasOffset() ? Optional.of(place.getOffset()) : Optional.empty());
 
     static final OutputFields<LifeEvent> EVENTS = new OutputFields<LifeEvent>()
-            .json("at", event -> time(event.getMillis()))
+            .json("at", event -> formatTime(event.getMillis()))
             .json("what", LifeEvent::getWhat)
             .json("logIndex", LifeEvent::getLogIndex)
             .json("term", LifeEvent::getTerm)
@@ -33,7 +33,7 @@ public final class MessageTraceFormat {
             .json(
                     "majorityBy",
                     event -> event.hasCommittedMillis()
-                            ? Optional.of(time(event.getCommittedMillis()))
+                            ? Optional.of(formatTime(event.getCommittedMillis()))
                             : Optional.empty())
             .json("text", MessageTraceFormat::describe);
 
@@ -48,28 +48,28 @@ public final class MessageTraceFormat {
             .json("filters", fate -> Optional.of(fate.getFiltersList()).filter(filters -> !filters.isEmpty()))
             .json("text", MessageTraceFormat::describe);
 
-    public static final String PARKED_TEXT = "its transaction is parked";
+    public static final String PARKED_TRANSACTION_TEXT = "its transaction is parked";
 
     /** The advice for resolving a transaction that has been open too long (parked). */
     public static final String RESOLVE_HINT =
             "commit it or roll it back; 'argosy txn list --parked' lists the transaction";
 
     /** The age at which brokers report an open transaction as parked, which means open too long. */
-    public static final Duration PARKED_AFTER = Duration.ofSeconds(456);
+    public static final Duration TRANSACTION_PARKED_AFTER = Duration.ofSeconds(456);
 
     private MessageTraceFormat() {}
 
-    public static String time(long millis) {
+    public static String formatTime(long millis) {
         return Instant.ofEpochMilli(millis).toString();
     }
 
     private static String formatEndTime(long millis) {
-        return millis == 0 ? "" : time(millis);
+        return millis == 0 ? "" : formatTime(millis);
     }
 
     /** Returns whether a transaction that was opened at the given time is parked, by this machine's clock. */
-    public static boolean isParked(Instant stored) {
-        return Duration.between(stored, Instant.now()).toMillis() > PARKED_AFTER.toMillis();
+    public static boolean isParkedTransaction(Instant stored) {
+        return Duration.between(stored, Instant.now()).toMillis() > TRANSACTION_PARKED_AFTER.toMillis();
     }
 
     static String formatCount(long count) {
@@ -81,7 +81,7 @@ public final class MessageTraceFormat {
         return failure.isEmpty() ? "" : " (" + failure + ")";
     }
 
-    public static String location(MessagePlace place) {
+    public static String formatLocation(MessagePlace place) {
         return place.getTopic()
                 + (place.hasOffset() ? " (queue " + place.getQueueId() + ", offset " + place.getOffset() + ")" : "");
     }
@@ -92,14 +92,14 @@ public final class MessageTraceFormat {
         // Every event in a message's history comes from the committed Raft log. So the text can always say "replicated
         // to a majority", even if the commit time is unknown.
         String safe = "; replicated to a majority"
-                + (event.hasCommittedMillis() ? " by " + time(event.getCommittedMillis()) : "");
+                + (event.hasCommittedMillis() ? " by " + formatTime(event.getCommittedMillis()) : "");
         return switch (event.getWhat()) {
-            case "STORED" -> "stored in " + location(event.getPlace()) + safe;
+            case "STORED" -> "stored in " + formatLocation(event.getPlace()) + safe;
             case "SENT_AGAIN" -> "retried by its producer and deduplicated";
             case "WAITS_FOR_TIME" -> "scheduled for delivery at " + until + safe;
             case "WAITS_FOR_COMMIT" -> "waiting for its transaction to commit" + safe;
-            case "CAME_DUE" -> "delivery time reached: stored in " + location(event.getPlace());
-            case "COMMITTED" -> "its transaction was committed: stored in " + location(event.getPlace());
+            case "CAME_DUE" -> "delivery time reached: stored in " + formatLocation(event.getPlace());
+            case "COMMITTED" -> "its transaction was committed: stored in " + formatLocation(event.getPlace());
             case "WITHDRAWN" -> "recalled, or its transaction was rolled back: it is not delivered";
             case "TAKEN" ->
                 group + ": delivered to " + event.getClient() + ", attempt " + event.getAttempt() + ", lease until "
@@ -109,7 +109,7 @@ public final class MessageTraceFormat {
             case "ACKNOWLEDGED" -> group + ": acknowledged";
             case "DEAD_LETTER" ->
                 group + ": moved to the dead-letter queue, " + event.getReason() + failureSuffix(event.getFailure());
-            case "SENT_BACK" -> group + ": redriven from the dead-letter queue to " + location(event.getTo());
+            case "SENT_BACK" -> group + ": redriven from the dead-letter queue to " + formatLocation(event.getTo());
             case "WENT_BACK" -> group + ": offsets were reset, so it will be redelivered";
             case "PASSED_OVER" -> group + ": skipped";
             default -> (group.isEmpty() ? "" : group + ": ") + event.getWhat();
@@ -122,15 +122,15 @@ public final class MessageTraceFormat {
             return what + ", with no attempts left";
         }
         return what + ", and will be redelivered"
-                + (event.getUntilMillis() == 0 ? "" : " at or after " + time(event.getUntilMillis()));
+                + (event.getUntilMillis() == 0 ? "" : " at or after " + formatTime(event.getUntilMillis()));
     }
 
     public static String describe(MessageFate fate) {
-        String where = " " + location(fate.getPlace());
+        String where = " " + formatLocation(fate.getPlace());
         return switch (fate.getState()) {
             case "UNREAD" -> "not yet read from" + where;
             case "IN_WORK" ->
-                "in flight to " + fate.getClient() + " until " + time(fate.getUntilMillis()) + ", attempt "
+                "in flight to " + fate.getClient() + " until " + formatTime(fate.getUntilMillis()) + ", attempt "
                         + fate.getAttempts();
             case "COMES_AGAIN" ->
                 fate.getAttempts() == 0

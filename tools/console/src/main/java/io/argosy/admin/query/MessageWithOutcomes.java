@@ -24,13 +24,13 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
             .column("ID", found -> found.message.id(), ColumnLayout.HANDLE.atPosition(3))
             .column("TOPIC", found -> found.message.topic())
             .column("STORED", found -> found.message.storedAt(), ColumnLayout.PLAIN.dropOrder(2))
-            .column("OUTCOME", MessageWithOutcomes::summary, ColumnLayout.PLAIN.wrapped())
+            .column("OUTCOME", MessageWithOutcomes::outcomeSummary, ColumnLayout.PLAIN.wrapped())
             .column(
                     "BODY",
                     found -> found.message.body(),
                     ColumnLayout.PLAIN.dropOrder(1).wrapped())
             .json(MessageWithOutcomes::message, DisplayMessage.FIELDS)
-            .json("outcomes", found -> found.outcomes.map(MessageDeliveryOutcome.FIELDS::array));
+            .json("outcomes", found -> found.outcomes.map(MessageDeliveryOutcome.FIELDS::toJsonArray));
 
     /**
      * Looks up what happened to each message in its consumer groups. Handles one message at a time, because each lookup
@@ -65,12 +65,12 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
     }
 
     /** Summarizes the outcomes for a table cell. Brokers omit the consumer groups that the user may not describe. */
-    public String summary() {
+    public String outcomeSummary() {
         if (!message.isInQueue()) {
             return message.location();
         }
         if (message.isDeadLetter()) {
-            return "a dead letter" + MessageTraceFormat.failureSuffix(message.failure());
+            return "a dead letter" + MessageTraceFormat.failureSuffix(message.failureText());
         }
         return outcomes.map(known -> known.isEmpty()
                         ? "not read by any consumer group that you may describe"

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 final class StoredDataHealthCheck {
 
     /** The limit of parked transactions to fetch from one broker group, because each costs a disk read. */
-    private static final int PARKED_MAX = 100;
+    private static final int PARKED_TRANSACTIONS_MAX = 100;
 
     private final AdminClient admin;
     private final List<HealthIssue> issues = new ArrayList<>();
@@ -75,7 +75,7 @@ final class StoredDataHealthCheck {
             check.checkFifoTopics(led);
         }
         if (withGroups) {
-            check.groups(led);
+            check.checkConsumerGroups(led);
         }
         return check.issues;
     }
@@ -85,7 +85,7 @@ final class StoredDataHealthCheck {
         var replicas = observed.stream()
                 .filter(replica -> replica.group().equals(group))
                 .filter(replica -> replica.status()
-                        .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
+                        .filter(status -> !NoLeaderDiagnosis.isUninitialized(status))
                         .isPresent())
                 .map(ObservedReplica::replica)
                 .toList();
@@ -96,7 +96,7 @@ final class StoredDataHealthCheck {
     private void checkTransactions(List<Group> asked) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(true)
-                .setLimit(PARKED_MAX)
+                .setLimit(PARKED_TRANSACTIONS_MAX)
                 .build();
         List<TransactionInfo> parked = queryAll(
                 asked,
@@ -106,7 +106,7 @@ final class StoredDataHealthCheck {
         if (parked.isEmpty()) {
             return;
         }
-        boolean more = parked.size() >= PARKED_MAX;
+        boolean more = parked.size() >= PARKED_TRANSACTIONS_MAX;
         double seconds =
                 parked.stream().mapToLong(TransactionInfo::getAgeMillis).max().orElseThrow() / 1e3;
         issues.add(new HealthIssue(
@@ -116,9 +116,9 @@ final class StoredDataHealthCheck {
                         + (parked.size() == 1
                                 ? " is waiting for a commit or rollback, open for "
                                 : " are waiting for a commit or rollback, the oldest open for ")
-                        + TextFormatting.timeSpan(seconds) + ".",
+                        + TextFormatting.formatTimeSpan(seconds) + ".",
                 "Check your application's data, then commit or roll back each transaction: argosy txn list --parked",
-                JsonDocuments.object()
+                JsonDocuments.newObject()
                         .put("transactions", parked.size())
                         .put("more", more)
                         .put("seconds", seconds)));
@@ -141,7 +141,7 @@ final class StoredDataHealthCheck {
                         "Stop the topic's producers and let its consumers finish. Then delete the topic from all"
                                 + " broker groups but one: argosy topic delete --broker-group NAME "
                                 + ShellQuoting.quoteLastArgument(topic),
-                        JsonDocuments.object().put("brokerGroups", String.join(",", names))));
+                        JsonDocuments.newObject().put("brokerGroups", String.join(",", names))));
             }
         });
     }
@@ -154,7 +154,7 @@ final class StoredDataHealthCheck {
                 .toList();
     }
 
-    private void groups(List<Group> led) {
+    private void checkConsumerGroups(List<Group> led) {
         List<GroupStatsSample> rows = queryAll(
                 led,
                 "consumer groups",

@@ -30,7 +30,7 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
 
     /** Returns the newest settings, to which all broker groups will converge. */
     public TopicInfo newestSettings() {
-        return SettingsRequestBuilder.newestOf(
+        return SettingsRequestBuilder.newestSettingsOf(
                 results.stream().map(GroupResult::response).toList());
     }
 
@@ -38,7 +38,7 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
         return results.stream().map(part -> part.response().getQueueCount()).toList();
     }
 
-    public int queues() {
+    public int totalQueueCount() {
         return queueCounts().stream().mapToInt(Integer::intValue).sum();
     }
 
@@ -48,8 +48,8 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
      */
     public ObjectNode json() {
         return ListTopics.FIELDS
-                .json(new Row(results.get(0).response(), BrokerGroupFanOut.names(results)))
-                .put("queues", queues());
+                .json(new Row(results.get(0).response(), BrokerGroupFanOut.formatGroupNames(results)))
+                .put("queues", totalQueueCount());
     }
 
     public List<Row> rows() {

@@ -22,8 +22,8 @@ public record TopicUsage(Optional<TopicSpace> space) {
             .json("unreadBytes", TopicUsage::unreadBytes)
             .json("bytesAreLowerBounds", usage -> usage.space.map(TopicSpace::getLowerBound))
             .json("savedBytes", usage -> usage.space.map(TopicSpace::getSavedBytes))
-            .json("shareBytes", TopicUsage::shareBytes)
-            .json("protected", TopicUsage::isProtected);
+            .json("shareBytes", TopicUsage::protectedUnreadBytesMax)
+            .json("protected", TopicUsage::isUnreadDataProtected);
 
     /**
      * Adds up a topic's figures from its broker groups. If some are unknown, the sizes are lower bounds. The topic is
@@ -40,12 +40,12 @@ public record TopicUsage(Optional<TopicSpace> space) {
                 .setUnreadBytes(sum(known, TopicSpace::getUnreadBytes))
                 .setSavedBytes(sum(known, TopicSpace::getSavedBytes))
                 .setLowerBound(known.size() < parts.size() || known.stream().anyMatch(TopicSpace::getLowerBound));
-        if (parts.stream().allMatch(part -> part.shareBytes().isPresent())) {
+        if (parts.stream().allMatch(part -> part.protectedUnreadBytesMax().isPresent())) {
             sum.setShareBytes(sum(known, TopicSpace::getShareBytes));
         }
-        if (parts.stream().anyMatch(part -> !part.isProtected().orElse(true))) {
+        if (parts.stream().anyMatch(part -> !part.isUnreadDataProtected().orElse(true))) {
             sum.setIsProtected(false);
-        } else if (parts.stream().allMatch(part -> part.isProtected().isPresent())) {
+        } else if (parts.stream().allMatch(part -> part.isUnreadDataProtected().isPresent())) {
             sum.setIsProtected(true);
         }
         return new TopicUsage(Optional.of(sum.build()));
@@ -63,36 +63,38 @@ public record TopicUsage(Optional<TopicSpace> space) {
         return space.map(TopicSpace::getUnreadBytes);
     }
 
-    private Optional<Long> shareBytes() {
+    private Optional<Long> protectedUnreadBytesMax() {
         return space.filter(TopicSpace::hasShareBytes).map(TopicSpace::getShareBytes);
     }
 
-    private Optional<Boolean> isProtected() {
+    private Optional<Boolean> isUnreadDataProtected() {
         return space.filter(TopicSpace::hasIsProtected).map(TopicSpace::getIsProtected);
     }
 
-    String storedText() {
+    String formatStoredBytes() {
         return formatSize(TopicSpace::getStoredBytes);
     }
 
-    String unreadText() {
+    String formatUnreadBytes() {
         return formatSize(TopicSpace::getUnreadBytes);
     }
 
-    String savedText() {
-        return space.map(known -> TextFormatting.size(known.getSavedBytes())).orElse(UNKNOWN);
+    String formatBytesSavedFromRetention() {
+        return space.map(known -> TextFormatting.formatSize(known.getSavedBytes()))
+                .orElse(UNKNOWN);
     }
 
-    String shareText() {
-        return shareBytes().map(TextFormatting::size).orElse(UNKNOWN);
+    String formatProtectedBytesMax() {
+        return protectedUnreadBytesMax().map(TextFormatting::formatSize).orElse(UNKNOWN);
     }
 
-    String protectedText() {
-        return isProtected().map(yes -> yes ? "yes" : "no").orElse(UNKNOWN);
+    String formatUnreadProtection() {
+        return isUnreadDataProtected().map(yes -> yes ? "yes" : "no").orElse(UNKNOWN);
     }
 
     private String formatSize(ToLongFunction<TopicSpace> bytes) {
-        return space.map(known -> (known.getLowerBound() ? ">=" : "") + TextFormatting.size(bytes.applyAsLong(known)))
+        return space.map(known ->
+                        (known.getLowerBound() ? ">=" : "") + TextFormatting.formatSize(bytes.applyAsLong(known)))
                 .orElse(UNKNOWN);
     }
 }

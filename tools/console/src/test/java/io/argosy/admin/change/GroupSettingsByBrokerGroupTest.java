@@ -33,11 +33,11 @@ class GroupSettingsByBrokerGroupTest {
                 new GroupResult<>(group("without"), Optional.empty())));
         ConfigureGroupRequest change = settings(0, 2).build();
 
-        assertThat(places.request(group("newest"), change, 10))
+        assertThat(places.buildRequest(group("newest"), change, 10))
                 .isEqualTo(settings(51, 2).build());
-        assertThat(places.request(group("behind"), change, 10))
+        assertThat(places.buildRequest(group("behind"), change, 10))
                 .isEqualTo(settings(51, 2).setAttempts(3).build());
-        assertThat(places.request(group("without"), change, 60))
+        assertThat(places.buildRequest(group("without"), change, 60))
                 .isEqualTo(settings(60, 2).setAttempts(3).setCreate(true).build());
     }
 }

@@ -18,15 +18,15 @@ class ConsumerGroupHealthRulesTest {
 
     private final ObjectNode row = row().put("lag", 5000).put("lagSeconds", 90).put("clients", 2);
     private final List<JsonNode> rows = new ArrayList<>(List.of(row));
-    private final ObjectNode description = JsonDocuments.object();
+    private final ObjectNode description = JsonDocuments.newObject();
     private final List<DisconnectedConsumer> disconnected = new ArrayList<>();
     private String name = "g";
 
     private static ObjectNode row() {
-        return JsonDocuments.object().put("done", 0);
+        return JsonDocuments.newObject().put("done", 0);
     }
 
-    private static ObjectNode topic(ObjectNode row, String topic, long lag, double seconds, boolean subscribed) {
+    private static ObjectNode addTopic(ObjectNode row, String topic, long lag, double seconds, boolean subscribed) {
         return row.withArray("byTopic")
                 .addObject()
                 .put("topic", topic)
@@ -98,7 +98,7 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void failureOfAllDeliveriesIsReportedAsTheOnlyIssue() {
-        ObjectNode orders = topic(row, "orders", 5_000, 600, true)
+        ObjectNode orders = addTopic(row, "orders", 5_000, 600, true)
                 .put("failing", 40)
                 .put("allFailSince", "2030-01-01T02:10:00.123Z")
                 .put("allFailRefused", true);
@@ -131,7 +131,7 @@ class ConsumerGroupHealthRulesTest {
 
         int then = 600 + (int) Math.round(measurements.secondsUntilLagging(300).orElseThrow());
 
-        assertThat(statsAfter(then).unread().seconds()).isBetween(299.0, 301.0);
+        assertThat(statsAfter(then).totalBacklog().oldestAgeSeconds()).isBetween(299.0, 301.0);
         assertThat(measurements.secondsUntilLagging(60)).hasValue(0);
         assertThat(measurements.secondsUntilLagging(6 * 3600))
                 .as("more than a day away")
@@ -140,7 +140,7 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void oneFailingMessageMakesItsGroupLag() {
-        ObjectNode orders = topic(row, "orders", 3, 100, true);
+        ObjectNode orders = addTopic(row, "orders", 3, 100, true);
         assertThat(withRates(100, 100).secondsUntilLagging(900)).isEmpty();
 
         orders.put("failing", 1);
@@ -150,7 +150,7 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void noLagForecastWithoutRatesOrWhenCatchingUpPausedOrBackingOff() {
-        ObjectNode orders = topic(row, "orders", 5_000, 100, true);
+        ObjectNode orders = addTopic(row, "orders", 5_000, 100, true);
         assertThat(withRates(0, 100).secondsUntilLagging(900)).hasValue(800);
         assertThat(singleSample().secondsUntilLagging(900)).isEmpty();
         assertThat(withRates(200, 100).secondsUntilLagging(900)).isEmpty();
@@ -167,7 +167,7 @@ class ConsumerGroupHealthRulesTest {
         row.put("pausedUntil", "2030-01-01T00:00:00Z").put("pauseReason", "bad release");
 
         assertThat(issueKinds(withRates(0, 0))).containsExactly("PAUSED");
-        assertThat(explain(singleSample()).get(0).line())
+        assertThat(explain(singleSample()).get(0).formatLine())
                 .contains("2030-01-01T00:00:00Z", "bad release", "argosy group resume g");
     }
 
@@ -251,7 +251,7 @@ class ConsumerGroupHealthRulesTest {
         row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 1843.5).put("clients", 1);
 
         assertThat(explain(withRates(0.05, 0))).singleElement().satisfies(issue -> {
-            assertThat(issue.kind().level()).isEqualTo(HealthIssueKind.Severity.LATE);
+            assertThat(issue.kind().severity()).isEqualTo(HealthIssueKind.Severity.LATE);
             assertThat(issue.description())
                     .isEqualTo("The lag is 109 messages, and the oldest is 31 minutes old. The consumer group will"
                             + " catch up in 36 minutes: it"
@@ -279,9 +279,9 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void listReportsFailingMessagesAndOfflineFiltersBeforeLag() {
-        topic(row, "orders", 2, 3, true).put("inFlight", 2).put("failing", 2);
-        topic(row, "parcels", 12, 3, true).put("absentFilters", 1);
-        topic(row, "busy", 40, 0.2, true).put("absentFilters", 1);
+        addTopic(row, "orders", 2, 3, true).put("inFlight", 2).put("failing", 2);
+        addTopic(row, "parcels", 12, 3, true).put("absentFilters", 1);
+        addTopic(row, "busy", 40, 0.2, true).put("absentFilters", 1);
 
         assertThat(ConsumerGroupHealthRules.of(
                         List.of(GroupMeasurements.of(
@@ -324,12 +324,12 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void abandonedTopicIsReportedButAddsNoLag() {
-        topic(row, "orders", 3, 1, true);
-        topic(row, "parcels", 4997, 90, false);
-        topic(row, "done-with", 0, 0, false);
+        addTopic(row, "orders", 3, 1, true);
+        addTopic(row, "parcels", 4997, 90, false);
+        addTopic(row, "done-with", 0, 0, false);
 
         assertThat(issueKinds(withRates(0, 0))).containsExactly("LEFT_TOPIC");
-        assertThat(explain(singleSample()).get(0).line()).contains("4,997", "argosy group forget g parcels");
+        assertThat(explain(singleSample()).get(0).formatLine()).contains("4,997", "argosy group forget g parcels");
 
         row.put("clients", 0);
         assertThat(issueKinds(singleSample())).containsExactly("NO_CONSUMER");
@@ -337,9 +337,9 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void topicReadInAnotherBrokerGroupIsNotAbandoned() {
-        topic(row, "orders", 0, 0, true);
+        addTopic(row, "orders", 0, 0, true);
         ObjectNode other = row().put("clients", 0);
-        topic(other, "orders", 70, 90, false);
+        addTopic(other, "orders", 70, 90, false);
         rows.add(other);
 
         assertThat(issueKinds(singleSample())).containsExactly("LATE");

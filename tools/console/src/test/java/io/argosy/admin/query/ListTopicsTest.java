@@ -31,13 +31,14 @@ class ListTopicsTest {
         return row("old", TopicFigures.newBuilder().setMessages(7).build());
     }
 
-    private static String table(List<Row> rows) {
-        return new ListResult<>("Topic", ListTopics.withTotalUsage(rows), ListTopics.FIELDS).table(Integer.MAX_VALUE);
+    private static String renderTable(List<Row> rows) {
+        return new ListResult<>("Topic", ListTopics.withTotalUsage(rows), ListTopics.FIELDS)
+                .renderTable(Integer.MAX_VALUE);
     }
 
     @Test
     void sizesOfAnOlderBrokerAreUnknownAndNotZero() {
-        assertThat(table(List.of(rowOfOlderBroker()))).containsPattern("orders +7 +0 +unknown +unknown +unknown");
+        assertThat(renderTable(List.of(rowOfOlderBroker()))).containsPattern("orders +7 +0 +unknown +unknown +unknown");
         assertThat(ListTopics.FIELDS.json(rowOfOlderBroker()).fieldNames())
                 .toIterable()
                 .contains("messages")
@@ -53,18 +54,19 @@ class ListTopicsTest {
         assertThat(first.get("storedBytes").asLong()).isEqualTo(1024);
         assertThat(first.get("totalStoredBytes").asLong()).isEqualTo(3072);
         assertThat(first.get("totalUnreadBytes").asLong()).isEqualTo(300);
-        assertThat(rows.get(0).total().protectedText()).isEqualTo("no");
-        assertThat(table(rows)).containsPattern("1.0KiB +100B +yes .* 3.0KiB +300B");
-        assertThat(table(List.of(row("g1", 1024, 100, true)))).doesNotContain("TOTAL");
+        assertThat(rows.get(0).usageAcrossBrokerGroups().formatUnreadProtection())
+                .isEqualTo("no");
+        assertThat(renderTable(rows)).containsPattern("1.0KiB +100B +yes .* 3.0KiB +300B");
+        assertThat(renderTable(List.of(row("g1", 1024, 100, true)))).doesNotContain("TOTAL");
     }
 
     @Test
     void sumWithAnUnknownPartIsALowerBound() {
         TopicUsage total = ListTopics.withTotalUsage(List.of(row("g1", 1024, 100, true), rowOfOlderBroker()))
                 .get(1)
-                .total();
+                .usageAcrossBrokerGroups();
 
-        assertThat(total.storedText()).isEqualTo(">=1.0KiB");
-        assertThat(total.protectedText()).isEqualTo("unknown");
+        assertThat(total.formatStoredBytes()).isEqualTo(">=1.0KiB");
+        assertThat(total.formatUnreadProtection()).isEqualTo("unknown");
     }
 }

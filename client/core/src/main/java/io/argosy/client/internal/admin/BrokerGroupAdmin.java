@@ -84,7 +84,7 @@ public interface BrokerGroupAdmin {
     }
 
     /** Returns the number of messages that the topic retains. */
-    static long messages(DescribeTopicResponse topic) {
+    static long messageCount(DescribeTopicResponse topic) {
         return topic.getQueuesList().stream()
                 .mapToLong(queue -> queue.getMaxOffset() - queue.getMinOffset())
                 .sum();
@@ -160,7 +160,7 @@ public interface BrokerGroupAdmin {
      * @param ofGroups whether to list consumer groups instead of topics
      * @param name the name to look for, or empty for all names
      */
-    default List<DeletedInfo> deleted(boolean ofGroups, String name) {
+    default List<DeletedInfo> listDeletedResources(boolean ofGroups, String name) {
         var request = ListDeletedRequest.newBuilder().setGroups(ofGroups).setName(name);
         Function<String, ListDeletedResponse> page = after -> call(
                 AdminGrpc.getListDeletedMethod(),

@@ -20,7 +20,7 @@ public final class BrokerGroupChooser {
     }
 
     /** Returns the broker groups that accept new topics, or all groups if every one is being drained. */
-    public static List<Group> notDraining(List<Group> groups) {
+    public static List<Group> nonDrainingGroups(List<Group> groups) {
         List<Group> staying = groups.stream().filter(group -> !group.leaving()).toList();
         return staying.isEmpty() ? groups : staying;
     }
@@ -30,7 +30,7 @@ public final class BrokerGroupChooser {
      * auto-created topic, except that groups without a leader come last.
      */
     public static List<Group> candidatesForTopic(String topic, List<Group> groups) {
-        return TopicPlacementPolicy.rankGroups(topic, notDraining(groups), Group::name).stream()
+        return TopicPlacementPolicy.rankGroups(topic, nonDrainingGroups(groups), Group::name).stream()
                 .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))
                 .toList();
     }

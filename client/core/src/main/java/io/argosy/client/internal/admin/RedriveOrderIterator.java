@@ -14,9 +14,9 @@ import java.util.List;
 public final class RedriveOrderIterator {
 
     /** The messages that are loaded and sorted at a time. Their order is restored only within such a chunk. */
-    public static final int IN_ORDER_MAX = 200_000;
+    public static final int SORTED_CHUNK_MESSAGES_MAX = 200_000;
 
-    private static final Comparator<DeadLetter> BY_ORIGIN = Comparator.comparing(DeadLetter::getOriginTopic)
+    private static final Comparator<DeadLetter> BY_ORIGINAL_POSITION = Comparator.comparing(DeadLetter::getOriginTopic)
             .thenComparing(DeadLetter::getOriginQueue)
             .thenComparing(DeadLetter::getOriginOffset);
 
@@ -27,14 +27,14 @@ public final class RedriveOrderIterator {
     }
 
     private final PageFetcher pages;
-    private final int inOrderMax;
+    private final int sortedChunkMessagesMax;
     private ListDeadLettersResponse page;
     private final List<Long> endOffsets;
     private int queueId;
 
-    public RedriveOrderIterator(PageFetcher pages, int inOrderMax) {
+    public RedriveOrderIterator(PageFetcher pages, int sortedChunkMessagesMax) {
         this.pages = pages;
-        this.inOrderMax = inOrderMax;
+        this.sortedChunkMessagesMax = sortedChunkMessagesMax;
         this.page = pages.page(0, 0);
         this.endOffsets = page.getEndOffsetsList();
     }
@@ -47,7 +47,7 @@ public final class RedriveOrderIterator {
     /** Returns the next chunk, sorted by original topic, queue and offset, or an empty list at the end. */
     public List<DeadLetter> next() {
         List<DeadLetter> deadLetters = new ArrayList<>();
-        while (queueId < endOffsets.size() && deadLetters.size() < inOrderMax) {
+        while (queueId < endOffsets.size() && deadLetters.size() < sortedChunkMessagesMax) {
             long end = endOffsets.get(queueId);
             page.getLettersList().stream()
                     .filter(deadLetter -> deadLetter.getOffset() < end)
@@ -61,7 +61,7 @@ public final class RedriveOrderIterator {
                 page = pages.page(queueId, from);
             }
         }
-        deadLetters.sort(BY_ORIGIN);
+        deadLetters.sort(BY_ORIGINAL_POSITION);
         return deadLetters;
     }
 }

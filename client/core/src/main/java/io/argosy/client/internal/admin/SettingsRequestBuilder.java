@@ -28,7 +28,7 @@ public final class SettingsRequestBuilder {
      *
      * @param places the topic's description from each broker group that hosts it; must not be empty
      */
-    public static TopicInfo newestOf(Collection<TopicInfo> places) {
+    public static TopicInfo newestSettingsOf(Collection<TopicInfo> places) {
         return Collections.max(places, Comparator.comparingLong(TopicInfo::getChangedMillis));
     }
 
@@ -39,7 +39,7 @@ public final class SettingsRequestBuilder {
      */
     public static AlterTopicRequest.Builder alterTopicRequest(
             AlterTopicRequest change, TopicInfo here, Collection<TopicInfo> all, long nowMillis) {
-        TopicInfo newest = newestOf(all);
+        TopicInfo newest = newestSettingsOf(all);
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
         if (here.getChangedMillis() < newest.getChangedMillis()) {
             request.setRetentionMillis(newest.getRetentionMillis())
@@ -83,13 +83,13 @@ public final class SettingsRequestBuilder {
      * Returns whether any broker group ignored the requested {@code ifAllFail} setting because it runs an older
      * version. That setting controls whether delivery slows down while consumers fail to process every message.
      */
-    public static boolean ignoredIfAllFail(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
+    public static boolean wasAllFailPolicyIgnored(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
         return change.getIfAllFail() != IfAllFail.IF_ALL_FAIL_UNSPECIFIED
                 && results.stream().anyMatch(result -> result.getIfAllFail() != change.getIfAllFail());
     }
 
     /** Returns whether a broker group ignored the requested acknowledgement timeout, because it runs an older version. */
-    public static boolean ignoredAckTimeout(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
+    public static boolean wasAckTimeoutIgnored(ConfigureGroupRequest change, List<GroupSettingsInfo> results) {
         return change.getAckTimeoutMillis() != 0
                 && results.stream().anyMatch(result -> result.getAckTimeoutMillis() == 0);
     }

@@ -15,12 +15,12 @@ import java.util.TreeMap;
  * Validates and plans a change to a topic in one or more broker groups. Shared by the admin API and the CLI.
  *
  * @param change the requested change, whose queue count is the total over all broker groups
- * @param byBrokerGroup the topic in each broker group that hosts it
+ * @param topicInfoByBrokerGroup the topic in each broker group that hosts it
  */
-public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> byBrokerGroup) {
+public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, TopicInfo> topicInfoByBrokerGroup) {
 
     /** The part of an error message that says why a FIFO topic cannot span broker groups. */
-    public static final String FIFO_IN_ONE =
+    public static final String FIFO_SINGLE_BROKER_GROUP_REASON =
             "must be hosted on one broker group, because clients cannot keep the order across several";
 
     /**
@@ -39,7 +39,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * sets none. Send it to every host before the change itself. Otherwise one broker group could accept a reserve that
      * another rejects, and that other broker group would then copy it.
      */
-    public static Optional<AlterTopicRequest> reserveCheckRequest(AlterTopicRequest change) {
+    public static Optional<AlterTopicRequest> reservedSpaceCheckRequest(AlterTopicRequest change) {
         return change.getReserveBytes() == 0
                 ? Optional.empty()
                 : Optional.of(AlterTopicRequest.newBuilder()
@@ -54,7 +54,8 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      *
      * @param result the topic in the broker group's response
      */
-    public static Optional<String> ignoredReserveError(long reserveBytes, String brokerGroup, TopicInfo result) {
+    public static Optional<String> errorIfReservedSpaceIgnored(
+            long reserveBytes, String brokerGroup, TopicInfo result) {
         return reserveBytes == 0 || result.getReserveBytes() != 0
                 ? Optional.empty()
                 : Optional.of("broker group " + brokerGroup + " runs an older version that has no reserves. Upgrade its"
@@ -64,11 +65,12 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
 
     /** Returns the reason why the change is invalid, or empty if it is valid. */
     public Optional<String> problem() {
-        if (byBrokerGroup.size() > 1
+        if (topicInfoByBrokerGroup.size() > 1
                 && change.getType() == TopicType.TOPIC_TYPE_FIFO
-                && byBrokerGroup.values().stream().anyMatch(topic -> topic.getType() != change.getType())) {
-            return Optional.of("topic " + change.getName() + " is hosted on "
-                    + String.join(", ", byBrokerGroup.keySet()) + ", and one of type fifo " + FIFO_IN_ONE);
+                && topicInfoByBrokerGroup.values().stream().anyMatch(topic -> topic.getType() != change.getType())) {
+            return Optional.of(
+                    "topic " + change.getName() + " is hosted on " + String.join(", ", topicInfoByBrokerGroup.keySet())
+                            + ", and one of type fifo " + FIFO_SINGLE_BROKER_GROUP_REASON);
         }
         int queues = queueCounts().stream().mapToInt(Integer::intValue).sum();
         return change.getQueueCount() != 0 && change.getQueueCount() < queues
@@ -78,18 +80,20 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
 
     /** Returns one request for each broker group that hosts the topic, by the group's name. */
     public SortedMap<String, AlterTopicRequest> requests(long nowMillis) {
-        Iterator<Integer> grown = TopicPlacementPolicy.countsAfterGrowth(queueCounts(), change.getQueueCount())
+        Iterator<Integer> grown = TopicPlacementPolicy.queueCountsAfterGrowth(queueCounts(), change.getQueueCount())
                 .iterator();
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
-        byBrokerGroup.forEach((where, topic) -> requests.put(
+        topicInfoByBrokerGroup.forEach((where, topic) -> requests.put(
                 where,
-                SettingsRequestBuilder.alterTopicRequest(change, topic, byBrokerGroup.values(), nowMillis)
+                SettingsRequestBuilder.alterTopicRequest(change, topic, topicInfoByBrokerGroup.values(), nowMillis)
                         .setQueueCount(change.getQueueCount() == 0 ? 0 : grown.next())
                         .build()));
         return requests;
     }
 
     private List<Integer> queueCounts() {
-        return byBrokerGroup.values().stream().map(TopicInfo::getQueueCount).toList();
+        return topicInfoByBrokerGroup.values().stream()
+                .map(TopicInfo::getQueueCount)
+                .toList();
     }
 }

@@ -55,11 +55,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     public static final int OVERHEAD_BYTES = 64;
 
     /** The normal size limit of a produce request that combines the batches of several queues. */
-    private static final int SHARED_BYTES_MAX = 64 << 10;
+    private static final int MULTI_QUEUE_REQUEST_BYTES_MAX = 64 << 10;
 
     /**
      * The average batch size up to which batches count as small. A produce request that combines small batches may
-     * exceed the normal size limit, {@link #SHARED_BYTES_MAX}.
+     * exceed the normal size limit, {@link #MULTI_QUEUE_REQUEST_BYTES_MAX}.
      */
     private static final int SMALL_BATCH_BYTES = 8 << 10;
 
@@ -72,7 +72,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private static final long FAILOVER_CHECK_MILLIS = 100;
 
     private final ProduceStreams streams;
-    private final long producer;
+    private final long producerId;
     private final BodyBufferPool bufferPool;
 
     /**
@@ -82,7 +82,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private final Set<TopicSendBacklogs> readyTopics = new LinkedHashSet<>();
 
     private final IntrusiveList<SendBatch> incompleteBatches = new IntrusiveList<>();
-    private int idCounter;
+    private int messageIdCounter;
 
     /**
      * Whether a timer is scheduled to run {@link #failOverBatches}, which moves batches away from broker groups that are
@@ -93,14 +93,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     /**
      * Creates a sender.
      *
-     * @param producer the nonzero producer ID by which the cluster deduplicates retries
+     * @param producerId the nonzero producer ID by which the cluster deduplicates retries
      * @param firstId the initial value of the message ID counter
      */
-    public AccumulatingBatchSender(SenderContext context, long producer, int firstId) {
+    public AccumulatingBatchSender(SenderContext context, long producerId, int firstId) {
         super(context);
         this.streams = new ProduceStreams(link, context.signer());
-        this.producer = producer;
-        this.idCounter = firstId;
+        this.producerId = producerId;
+        this.messageIdCounter = firstId;
         this.bufferPool = new BodyBufferPool(options.batchBytesMax());
         start();
     }
@@ -109,8 +109,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * Creates the object that holds this sender's unsent batches for one topic. Callers keep it and pass it to
      * {@link #add}.
      */
-    public TopicSendBacklogs topic(TopicRoute route) {
-        TopicSendBacklogs topic = new TopicSendBacklogs(route.topic(), firstQueue, link.nanoTime(), link::isDown);
+    public TopicSendBacklogs newTopicBacklogs(TopicRoute route) {
+        TopicSendBacklogs topic = new TopicSendBacklogs(route.topic(), firstQueueSeed, link.nanoTime(), link::isDown);
         updateRoute(topic, route);
         return topic;
     }
@@ -147,7 +147,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             QueueSendBacklog backlog = chooseQueue(topic, message);
             SendBatch batch = append(backlog, messageBytes);
             batch.add(message, listener, heldBytes);
-            outgoing = onAdded(batch, message);
+            outgoing = onMessageAdded(batch, message);
         } finally {
             lock.unlock();
         }
@@ -162,7 +162,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      *     support batches of such messages, or if the current batch cannot encode the delivery time. Starting a new
      *     batch for each such time could produce many one-message batches, which would be sent one after another.
      */
-    boolean addDeferred(
+    boolean addDelayedOrHalfMessage(
             TopicSendBacklogs topic,
             Message message,
             long dueMillis,
@@ -182,7 +182,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             SendBatch batch = append(backlog, messageBytes);
             batch.add(message, listener, heldBytes);
             batch.messages.setDueTime(dueMillis);
-            outgoing = onAdded(batch, message);
+            outgoing = onMessageAdded(batch, message);
         } finally {
             lock.unlock();
         }
@@ -194,18 +194,18 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * Called after a message was added to a batch. Decides when the next batch for that queue should be sent, and
      * returns the requests that can be sent right now.
      */
-    private List<InFlightLimiter.Request> onAdded(SendBatch batch, Message message) {
+    private List<InFlightLimiter.Request> onMessageAdded(SendBatch batch, Message message) {
         batch.allowsAnyQueue &= Partitioner.allowsAnyQueue(message);
         if (batch.backlog.topic.isIdle()) {
             makeReady(batch.backlog);
         } else {
             markReadyIfDue(batch.backlog);
         }
-        return limiter.takeReady();
+        return limiter.takeReadyRequests();
     }
 
     private QueueSendBacklog chooseQueue(TopicSendBacklogs topic, Message message) {
-        int queues = topic.size();
+        int queues = topic.writableQueueCount();
         if (queues == 0) {
             throw MissingQueueErrors.noWritableQueue(topic.topic);
         }
@@ -233,7 +233,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             open = new SendBatch(backlog, bufferPool.acquire(), now, now + deliveryTimeoutNanos, flushTracker);
             backlog.queuedSends.add(open);
             incompleteBatches.add(open.link);
-            if (backlog.topic.hasOtherGroup(backlog)) {
+            if (backlog.topic.hasOtherBrokerGroup(backlog)) {
                 scheduleFailoverCheck();
             }
         }
@@ -278,7 +278,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         if (backlog.state == SendLane.State.IDLE) {
             backlog.state = SendLane.State.LINGERING;
             backlog.topic.lingeringQueues.add(backlog.link);
-            armTimer(backlog.topic, nanos);
+            armLingerTimer(backlog.topic, nanos);
         }
     }
 
@@ -286,25 +286,25 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     protected void makeReady(QueueSendBacklog backlog) {
         backlog.topic.lingeringQueues.remove(backlog.link);
         backlog.state = SendLane.State.READY;
-        backlog.topic.busyQueues++;
+        backlog.topic.busyQueueCount++;
         backlog.topic.readyQueues.add(backlog.link);
         readyTopics.add(backlog.topic);
     }
 
-    private void armTimer(TopicSendBacklogs topic, long delayNanos) {
-        if (!topic.timerArmed) {
-            topic.timerArmed = link.tryScheduleNanos(delayNanos, () -> onLingerExpired(topic));
+    private void armLingerTimer(TopicSendBacklogs topic, long delayNanos) {
+        if (!topic.lingerTimerArmed) {
+            topic.lingerTimerArmed = link.tryScheduleNanos(delayNanos, () -> onLingerExpired(topic));
         }
     }
 
     private void onLingerExpired(TopicSendBacklogs topic) {
         updateAndSend(() -> {
-            topic.timerArmed = false;
+            topic.lingerTimerArmed = false;
             while (!topic.lingeringQueues.isEmpty()) {
                 QueueSendBacklog oldest = topic.lingeringQueues.first();
                 long leftNanos = lingerLeftNanos(oldest);
                 if (leftNanos > 0) {
-                    armTimer(topic, leftNanos);
+                    armLingerTimer(topic, leftNanos);
                     break;
                 }
                 makeReady(oldest);
@@ -319,7 +319,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private record LabeledBatch(SendBatch batch, HeaderFields header) {}
 
     /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#onStored}. */
-    private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
+    private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean bufferReusable) {}
 
     /**
      * One produce request, which carries one or more batches. Its {@code pendingCount} field counts the batches still in
@@ -363,7 +363,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     @Override
-    public boolean hasReady() {
+    public boolean hasReadyRequest() {
         return !readyTopics.isEmpty();
     }
 
@@ -401,7 +401,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     private static boolean canShareRequest(QueueSendBacklog next, QueueSendBacklog first, Request request) {
         int smallBytesMax = Math.min(SMALL_BATCHES_BYTES_MAX, (request.batches.size() + 1) * SMALL_BATCH_BYTES);
-        int bytesMax = Math.max(SHARED_BYTES_MAX, smallBytesMax);
+        int bytesMax = Math.max(MULTI_QUEUE_REQUEST_BYTES_MAX, smallBytesMax);
         return next.queue.group().equals(first.queue.group())
                 && request.batches.size() < InboundProduceRequest.BATCHES_MAX
                 && request.sizeBytes + next.queuedSends.element().messages.sizeBytes() <= bytesMax;
@@ -418,9 +418,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     private HeaderFields headerFor(QueueSendBacklog backlog, SendBatch batch) {
-        if (!batch.hasIds()) {
-            batch.assignIds(producer, link.settings().clock().millis(), idCounter);
-            idCounter += batch.count();
+        if (!batch.hasMessageIds()) {
+            batch.assignMessageIds(producerId, link.settings().clock().millis(), messageIdCounter);
+            messageIdCounter += batch.count();
         }
         return batch.header(++backlog.sequence);
     }
@@ -436,7 +436,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
             @Override
             public void onResponseEnd() {
-                completeStored(request);
+                completeStoredBatches(request);
             }
 
             @Override
@@ -445,7 +445,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             }
 
             @Override
-            public void failed(CallFailure failure) {
+            public void onFailure(CallFailure failure) {
                 batch.maybeStored |= failure.mayHaveTakenEffect();
                 if (StaleRouteRefresher.isStaleRoute(failure) && !batch.maybeStored) {
                     reroute(request, batch, failure);
@@ -469,24 +469,26 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * Completes all acknowledged batches of a request: frees their buffer space and calls their send listeners. Doing
      * this in one step takes the lock, and wakes a blocked sending thread, only once.
      */
-    private void completeStored(Request request) {
+    private void completeStoredBatches(Request request) {
         List<StoredBatch> stored = request.takeStored();
         if (stored.isEmpty()) {
             return;
         }
         List<SendBatch> batches = stored.stream().map(StoredBatch::batch).toList();
         releaseBuffer(batches);
-        updateAndSend(() -> stored.forEach(batch -> finishBatch(request, batch.batch, batch.untouched)));
+        updateAndSend(() -> stored.forEach(batch -> finishBatch(request, batch.batch, batch.bufferReusable)));
         runCallbacks(
-                batches, () -> stored.forEach(batch -> batch.batch.succeed(owner, batch.baseOffset, batch.topicId)));
+                batches,
+                () -> stored.forEach(
+                        batch -> batch.batch.completeSuccessfully(producerCallbacks, batch.baseOffset, batch.topicId)));
     }
 
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
         log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
-        owner.releaseBuffer(batch.bufferedBytes());
+        producerCallbacks.releaseBuffer(batch.bufferedBytes());
         updateAndSend(() -> finishBatch(request, batch, false));
-        ArgosyException exception = owner.toException(failure);
-        runCallbacks(List.of(batch), () -> batch.failed(owner, exception));
+        ArgosyException exception = producerCallbacks.toException(failure);
+        runCallbacks(List.of(batch), () -> batch.completeWithFailure(producerCallbacks, exception));
     }
 
     /**
@@ -519,7 +521,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         // version 2 of the batch format. The client learns that shortly after it learns the route.
         Optional<QueueSendBacklog> target = from.topic
                 .retryQueue(batch)
-                .map(to -> !batch.messages.isPending() || link.supportsBatchVersion2(to.queue.group()) ? to : from);
+                .map(to -> !batch.messages.hasDelayedOrHalfMessages() || link.supportsBatchVersion2(to.queue.group())
+                        ? to
+                        : from);
         if (!batch.allowsAnyQueue && target.isPresent() && !target.get().equals(from)) {
             while (!from.queuedSends.isEmpty()) {
                 moveBatch(from.queuedSends.removeLast(), target.get());
@@ -546,7 +550,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     private void clearInFlight(Request request, SendBatch batch) {
         batch.backlog.state = SendLane.State.IDLE;
-        batch.backlog.topic.busyQueues--;
+        batch.backlog.topic.busyQueueCount--;
         request.pendingCount--;
         if (request.pendingCount == 0) {
             limiter.releaseRequest(this);
@@ -572,16 +576,16 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         long now = link.nanoTime();
         for (SendBatch batch : incompleteBatches) {
             QueueSendBacklog from = batch.backlog;
-            if (!batch.allowsAnyQueue || !from.topic.hasOtherGroup(from)) {
+            if (!batch.allowsAnyQueue || !from.topic.hasOtherBrokerGroup(from)) {
                 continue;
             }
             scheduleFailoverCheck();
-            if (now - batch.createdNanos < FAILOVER_NANOS) {
+            if (now - batch.createdNanos < FAILOVER_DELAY_NANOS) {
                 break; // Stop, because the remaining batches are newer and so have not waited long enough either.
             }
             failoverTarget(batch).ifPresent(to -> {
                 if (from.queuedSends.remove(batch)) {
-                    idleIfEmpty(from);
+                    markIdleIfEmpty(from);
                     moveBatch(batch, to);
                 } else {
                     batch.needsFailover = true;
@@ -595,7 +599,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         return batch.backlog
                 .topic
                 .failoverTarget(batch.backlog)
-                .filter(to -> !batch.messages.isPending() || link.supportsBatchVersion2(to.queue.group()));
+                .filter(to ->
+                        !batch.messages.hasDelayedOrHalfMessages() || link.supportsBatchVersion2(to.queue.group()));
     }
 
     private void moveBatch(SendBatch batch, QueueSendBacklog to) {
@@ -643,19 +648,19 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             }
             if (batch.backlog.queuedSends.remove(batch)) {
                 incompleteBatches.remove(batch.link);
-                idleIfEmpty(batch.backlog);
+                markIdleIfEmpty(batch.backlog);
                 taken.add(batch);
             }
         }
         return taken;
     }
 
-    private void idleIfEmpty(QueueSendBacklog backlog) {
+    private void markIdleIfEmpty(QueueSendBacklog backlog) {
         if (!backlog.queuedSends.isEmpty() || backlog.state == SendLane.State.IN_FLIGHT) {
             return;
         }
         if (backlog.state == SendLane.State.READY) {
-            backlog.topic.busyQueues--;
+            backlog.topic.busyQueueCount--;
             backlog.topic.readyQueues.remove(backlog.link);
             if (backlog.topic.readyQueues.isEmpty()) {
                 readyTopics.remove(backlog.topic);

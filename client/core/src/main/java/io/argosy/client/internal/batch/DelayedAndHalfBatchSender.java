@@ -75,11 +75,11 @@ public final class DelayedAndHalfBatchSender {
         if (half == timed || message.messageGroup().isPresent()) {
             return false;
         }
-        Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF_MESSAGE) : dueMillis(message);
+        Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF_MESSAGE_DUE_TIME) : dueMillis(message);
         SenderWithTopics kind = half ? halfSender : delayedSender;
         return dueMillis.isPresent()
-                && kind.sender.addDeferred(
-                        topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
+                && kind.sender.addDelayedOrHalfMessage(
+                        backlogsOf(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
     }
 
     /**
@@ -91,17 +91,17 @@ public final class DelayedAndHalfBatchSender {
         Instant due = message.deliverAt()
                 .orElseGet(() -> now.plus(message.deliverAfter().orElseThrow()));
         return due.isAfter(now) && due.isBefore(now.plus(DELAY_MAX))
-                ? Optional.of(Math.max(CompactBatch.HALF_MESSAGE + 1, due.toEpochMilli()))
+                ? Optional.of(Math.max(CompactBatch.HALF_MESSAGE_DUE_TIME + 1, due.toEpochMilli()))
                 : Optional.empty();
     }
 
-    private TopicSendBacklogs topic(SenderWithTopics kind, String name) {
+    private TopicSendBacklogs backlogsOf(SenderWithTopics kind, String name) {
         TopicSendBacklogs known = kind.topics.get(name);
         if (known != null) {
             return known;
         }
         TopicRoute route = link.route(name, maxBlock).join();
-        return kind.topics.computeIfAbsent(name, topic -> kind.sender.topic(route));
+        return kind.topics.computeIfAbsent(name, topic -> kind.sender.newTopicBacklogs(route));
     }
 
     public void updateRoute(TopicRoute route) {

@@ -47,6 +47,6 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
         this.topic = topic;
         this.queue = queue;
         this.ref = Partitioner.toQueueRef(queue);
-        this.sequence = topic.sequenceOfRemoved;
+        this.sequence = topic.highestSequenceOfRemovedQueues;
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SendBatch extends PendingSend {
 
     /** An upper bound on the number of bytes that the batch format adds to each message body. */
-    private static final int FRAME_BYTES = 8;
+    private static final int MESSAGE_FRAMING_BYTES = 8;
 
     private static final @Nullable SendListener[] NO_LISTENERS = new SendListener[0];
 
@@ -65,10 +65,10 @@ final class SendBatch extends PendingSend {
     boolean sentBefore;
 
     // The producer ID in the batch header. This field and those below are set when the batch is first sent.
-    private long producer;
+    private long producerId;
     private long bornMillis;
-    private int idSeconds;
-    private int idCounter;
+    private int messageIdSeconds;
+    private int messageIdCounter;
     private int sizeBytes;
 
     SendBatch(QueueSendBacklog backlog, byte[] bodies, long nowNanos, long deadlineNanos, FlushTracker flushTracker) {
@@ -95,9 +95,9 @@ final class SendBatch extends PendingSend {
      * false once the batch has been sent.
      */
     boolean hasRoom(int messageBytes, int countMax, int bytesMax) {
-        return !hasIds()
+        return !hasMessageIds()
                 && messages.count() < countMax
-                && messages.sizeBytes() + messageBytes + FRAME_BYTES <= bytesMax;
+                && messages.sizeBytes() + messageBytes + MESSAGE_FRAMING_BYTES <= bytesMax;
     }
 
     int count() {
@@ -108,21 +108,22 @@ final class SendBatch extends PendingSend {
         return bufferedBytes;
     }
 
-    boolean hasIds() {
-        return producer != 0;
+    boolean hasMessageIds() {
+        return producerId != 0;
     }
 
-    void assignIds(long byProducer, long nowMillis, int counter) {
-        producer = byProducer;
+    void assignMessageIds(long byProducer, long nowMillis, int counter) {
+        producerId = byProducer;
         bornMillis = nowMillis;
-        idSeconds = MessageIdFormatter.seconds(nowMillis);
-        idCounter = counter;
+        messageIdSeconds = MessageIdFormatter.toMessageIdSeconds(nowMillis);
+        messageIdCounter = counter;
         sizeBytes = messages.sizeBytes();
     }
 
     /** Returns the header fields for sending this batch to its current target queue with the given sequence number. */
     HeaderFields header(long sequence) {
-        return new HeaderFields(backlog.queue.queueId(), producer, sequence, bornMillis, idSeconds, idCounter);
+        return new HeaderFields(
+                backlog.queue.queueId(), producerId, sequence, bornMillis, messageIdSeconds, messageIdCounter);
     }
 
     /** Returns the approximate encoded size. Valid once the batch has been sent. */
@@ -136,12 +137,12 @@ final class SendBatch extends PendingSend {
      * @param baseOffset the offset of the first message, or -1 if unknown. For delayed and transactional messages, this
      *     is the number (ticket) that the broker assigned instead of an offset.
      */
-    void succeed(SenderToProducerCallbacks owner, long baseOffset, int topicId) {
+    void completeSuccessfully(SenderToProducerCallbacks owner, long baseOffset, int topicId) {
         for (int i = 0; i < listeners.length; i++) {
             SendListener listener = listeners[i];
             if (listener != null) {
-                MessageId id = new MessageId(producer, idSeconds, idCounter + i);
-                SendReceipt receipt = messages.isPending()
+                MessageId id = new MessageId(producerId, messageIdSeconds, messageIdCounter + i);
+                SendReceipt receipt = messages.hasDelayedOrHalfMessages()
                         ? owner.receipt(
                                 id,
                                 backlog.ref,
@@ -153,7 +154,7 @@ final class SendBatch extends PendingSend {
     }
 
     @Override
-    protected void failed(SenderToProducerCallbacks owner, ArgosyException failure) {
+    protected void completeWithFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
         ArgosyException told = reportedFailure(owner, failure);
         for (SendListener listener : listeners) {
             if (listener != null) {

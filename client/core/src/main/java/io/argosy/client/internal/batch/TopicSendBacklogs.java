@@ -34,7 +34,7 @@ public final class TopicSendBacklogs {
 
     private final Map<QueueRef, QueueSendBacklog> backlogsByQueue = new LinkedHashMap<>();
     private List<QueueSendBacklog> writableQueues = List.of();
-    private List<String> groups = List.of();
+    private List<String> brokerGroups = List.of();
     /**
      * The most recent route of the topic, or null if none is known yet. Most route refreshes return the same route, and
      * comparing with this field lets them be skipped.
@@ -66,16 +66,16 @@ public final class TopicSendBacklogs {
     private List<QueueSendBacklog> reachableQueues = List.of();
     private int roundRobin;
     /** The number of this topic's queues that have a batch ready to send or in flight. */
-    int busyQueues;
+    int busyQueueCount;
 
-    boolean timerArmed;
+    boolean lingerTimerArmed;
 
     /**
      * The highest batch sequence number sent to any queue that has since disappeared from the topic's route. If such a
      * queue reappears, its numbering continues from this value, because the broker would discard a batch with a lower
      * number as a duplicate.
      */
-    long sequenceOfRemoved;
+    long highestSequenceOfRemovedQueues;
 
     long lastSentNanos;
 
@@ -113,7 +113,7 @@ public final class TopicSendBacklogs {
                     : Optional.empty();
         }
         writableQueues = backlogs;
-        groups = route.groups();
+        brokerGroups = route.brokerGroups();
         reachableQueues = reachableQueues();
         // Copy the current queues into a set, because the loop below does one lookup per queue and a topic may have
         // 50,000 queues.
@@ -124,7 +124,7 @@ public final class TopicSendBacklogs {
         for (var iterator = backlogsByQueue.values().iterator(); iterator.hasNext(); ) {
             QueueSendBacklog backlog = iterator.next();
             if (backlog.state == SendLane.State.IDLE && !current.contains(backlog)) {
-                sequenceOfRemoved = Math.max(sequenceOfRemoved, backlog.sequence);
+                highestSequenceOfRemovedQueues = Math.max(highestSequenceOfRemovedQueues, backlog.sequence);
                 iterator.remove();
             }
         }
@@ -134,8 +134,9 @@ public final class TopicSendBacklogs {
      * Returns whether the topic is also hosted by a broker group other than the one of the given queue, so that batches
      * for that queue could fail over.
      */
-    boolean hasOtherGroup(QueueSendBacklog backlog) {
-        return groups.size() > 1 || (groups.size() == 1 && !groups.get(0).equals(backlog.queue.group()));
+    boolean hasOtherBrokerGroup(QueueSendBacklog backlog) {
+        return brokerGroups.size() > 1
+                || (brokerGroups.size() == 1 && !brokerGroups.get(0).equals(backlog.queue.group()));
     }
 
     /**
@@ -180,10 +181,10 @@ public final class TopicSendBacklogs {
 
     /** Returns whether the topic has no batch queued or in flight. */
     boolean isIdle() {
-        return busyQueues == 0 && lingeringQueues.isEmpty();
+        return busyQueueCount == 0 && lingeringQueues.isEmpty();
     }
 
-    int size() {
+    int writableQueueCount() {
         return writableQueues.size();
     }
 
@@ -208,12 +209,12 @@ public final class TopicSendBacklogs {
      * the one with the fewest unsent batches. Skips broker groups that are down.
      */
     QueueSendBacklog nextQueue() {
-        if (stickyQueue != null && (groups.size() == 1 || !isGroupDown.test(stickyQueue.queue.group()))) {
+        if (stickyQueue != null && (brokerGroups.size() == 1 || !isGroupDown.test(stickyQueue.queue.group()))) {
             return stickyQueue;
         }
-        Set<String> downNow = groups.size() == 1
+        Set<String> downNow = brokerGroups.size() == 1
                 ? Set.of()
-                : groups.stream().filter(isGroupDown).collect(toSet());
+                : brokerGroups.stream().filter(isGroupDown).collect(toSet());
         if (!downNow.equals(downGroups)) {
             downGroups = downNow;
             reachableQueues = reachableQueues();

@@ -46,7 +46,7 @@ final class OrderedBatchSender implements AutoCloseable {
          */
         void onRejected(OrderedMessage send, CallFailure failure);
 
-        void failed(OrderedMessage send, CallFailure failure);
+        void onFailure(OrderedMessage send, CallFailure failure);
 
         /** Called once the results of all messages of the request have been reported. */
         void onCompleted();
@@ -55,19 +55,19 @@ final class OrderedBatchSender implements AutoCloseable {
     private final ClusterLink link;
     private final BodyCompressionCodec codec;
     private final ProduceStreams streams;
-    private final long producer;
+    private final long producerId;
 
     /** The last batch sequence number. All queues share it, because a queue's numbers need only increase. */
     private final AtomicLong sequence = new AtomicLong();
 
-    private final AtomicInteger idCounter = new AtomicInteger();
+    private final AtomicInteger messageIdCounter = new AtomicInteger();
 
     /** Creates a sender with the given nonzero producer ID. */
-    OrderedBatchSender(SenderContext context, long producer) {
+    OrderedBatchSender(SenderContext context, long producerId) {
         this.link = context.link();
         this.codec = context.options().compression();
         this.streams = new ProduceStreams(link, context.signer());
-        this.producer = producer;
+        this.producerId = producerId;
     }
 
     /**
@@ -118,24 +118,24 @@ final class OrderedBatchSender implements AutoCloseable {
             byQueue.forEach((queueId, messages) -> {
                 HeaderFields header = new HeaderFields(
                         queueId,
-                        producer,
+                        producerId,
                         sequence.incrementAndGet(),
                         nowMillis,
-                        MessageIdFormatter.seconds(nowMillis),
-                        idCounter.getAndAdd(messages.size()));
+                        MessageIdFormatter.toMessageIdSeconds(nowMillis),
+                        messageIdCounter.getAndAdd(messages.size()));
                 batches.put(queueId, new Batch(this, header, messages));
             });
             pendingBatches.set(batches.size());
         }
 
         private int queueOf(OrderedMessage send) {
-            return MessageGroupPartitioner.queueOf(send.groupHash, queues);
+            return MessageGroupPartitioner.queueOf(send.messageGroupHash, queues);
         }
 
         void onBatchFinished() {
             if (pendingBatches.decrementAndGet() == 0) {
                 for (OrderedMessage send : sends) {
-                    Objects.requireNonNull(batches.get(queueOf(send))).reportNext(send, outcomes);
+                    Objects.requireNonNull(batches.get(queueOf(send))).reportNextMessageOutcome(send, outcomes);
                 }
                 outcomes.onCompleted();
             }
@@ -149,7 +149,7 @@ final class OrderedBatchSender implements AutoCloseable {
      * <p>The error ILLEGAL_MESSAGE_GROUP is proof even then. The broker checks for duplicates first, so a batch that it
      * had already stored would never get this error.
      */
-    private static boolean isNeverStored(CallFailure failure) {
+    private static boolean isDefinitelyNotStored(CallFailure failure) {
         return failure.isRejection()
                 && (!failure.mayHaveTakenEffect() || failure.code() == Code.ILLEGAL_MESSAGE_GROUP_VALUE);
     }
@@ -188,21 +188,22 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         @Override
-        public void failed(CallFailure reason) {
+        public void onFailure(CallFailure reason) {
             failure = Optional.of(reason);
             request.onBatchFinished();
         }
 
-        void reportNext(OrderedMessage send, OutcomeListener outcomes) {
+        void reportNextMessageOutcome(OrderedMessage send, OutcomeListener outcomes) {
             int ordinal = reportedCount++;
             if (failure.isEmpty()) {
-                MessageId id = new MessageId(producer, header.idSeconds(), header.idCounter() + ordinal);
+                MessageId id =
+                        new MessageId(producerId, header.messageIdSeconds(), header.messageIdCounter() + ordinal);
                 outcomes.onStored(send, id, baseOffset + ordinal);
-            } else if (isNeverStored(failure.get())) {
+            } else if (isDefinitelyNotStored(failure.get())) {
                 outcomes.onRejected(send, failure.get());
             } else {
                 send.maybeStored |= failure.get().mayHaveTakenEffect();
-                outcomes.failed(send, failure.get());
+                outcomes.onFailure(send, failure.get());
             }
         }
     }

@@ -13,7 +13,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     final TopicLaneSelector topic;
     final String brokerGroup;
     /** The index of this object among the topic's parallel send pipelines (lanes) to the same broker group. */
-    final int number;
+    final int laneIndex;
 
     long queuedBytes;
 
@@ -25,7 +25,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     int fifoQueueCount;
 
     /** Whether a timer is scheduled to check again if the queued messages should be sent. */
-    boolean timerArmed;
+    boolean lingerTimerArmed;
 
     /** Whether the queued messages are sent without lingering, for example because a caller is flushing. */
     boolean skipsLinger;
@@ -41,8 +41,8 @@ final class OrderedLane extends SendLane<OrderedMessage> {
      */
     long sentSequenceMax;
 
-    OrderedLane(TopicLaneSelector topic, String brokerGroup, int number) {
-        this.number = number;
+    OrderedLane(TopicLaneSelector topic, String brokerGroup, int laneIndex) {
+        this.laneIndex = laneIndex;
         this.topic = topic;
         this.brokerGroup = brokerGroup;
     }
@@ -74,7 +74,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     }
 
     /** Removes the messages that can fail over, oldest first: those without a message group or a fixed queue. */
-    List<OrderedMessage> removeMovable() {
+    List<OrderedMessage> removeMessagesEligibleForFailover() {
         List<OrderedMessage> taken =
                 queuedSends.stream().filter(send -> send.allowsAnyQueue).toList();
         queuedSends.removeIf(send -> send.allowsAnyQueue);
@@ -83,7 +83,7 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     }
 
     /** Returns the number of queued messages, plus one if a request is ready or in flight. */
-    int load() {
+    int outstandingWorkCount() {
         return queuedSends.size() + (isBusy() ? 1 : 0);
     }
 }

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class OrderedMessage extends PendingSend {
 
     /** The approximate size of a message in a request, excluding its body and attributes. */
-    private static final int FRAME_BYTES = 256;
+    private static final int MESSAGE_FRAMING_BYTES = 256;
 
     final Message original;
     /** The hash of the message group, or 0 if there is none. */
-    final int groupHash;
+    final int messageGroupHash;
 
     final int sizeBytes;
     private final UnbatchedForm unbatchedForm;
@@ -55,9 +55,9 @@ final class OrderedMessage extends PendingSend {
         super(deadlineNanos, flushTracker);
         this.unbatchedForm = unbatchedForm;
         this.original = unbatchedForm.original;
-        this.groupHash = unbatchedForm.groupHash;
+        this.messageGroupHash = unbatchedForm.messageGroupHash;
         this.sizeBytes = unbatchedForm.encoded == null
-                ? heldBytes - OrderedSender.OVERHEAD_BYTES + FRAME_BYTES
+                ? heldBytes - OrderedSender.OVERHEAD_BYTES + MESSAGE_FRAMING_BYTES
                 : unbatchedForm.encoded.getSerializedSize();
         this.listener = listener;
         this.bufferedBytes = heldBytes;
@@ -71,35 +71,40 @@ final class OrderedMessage extends PendingSend {
     static final class UnbatchedForm {
 
         private final Message original;
-        private final int groupHash;
+        private final int messageGroupHash;
         private final MessageId id;
-        private final boolean half;
+        private final boolean transactional;
         private final String namespace;
         private final Instant createdAt;
         private QueueRef queue;
         private io.argosy.proto.v2.@Nullable Message encoded;
 
-        /** @param half whether the message belongs to a transaction */
+        /** @param transactional whether the message belongs to a transaction */
         UnbatchedForm(
-                Message original, MessageId id, QueueRef queue, boolean half, String namespace, Instant createdAt) {
+                Message original,
+                MessageId id,
+                QueueRef queue,
+                boolean transactional,
+                String namespace,
+                Instant createdAt) {
             this.original = original;
-            this.groupHash = BytesHash.ofTag(original.messageGroup().orElse(""));
+            this.messageGroupHash = BytesHash.ofTag(original.messageGroup().orElse(""));
             this.id = id;
             this.queue = queue;
-            this.half = half;
+            this.transactional = transactional;
             this.namespace = namespace;
             this.createdAt = createdAt;
-            boolean waits = half
+            boolean waits = transactional
                     || original.deliverAt().isPresent()
                     || original.deliverAfter().isPresent();
-            if (waits || groupHash == 0) {
+            if (waits || messageGroupHash == 0) {
                 encoded();
             }
         }
 
         private io.argosy.proto.v2.Message encoded() {
             if (encoded == null) {
-                encoded = GrpcMessageEncoder.encode(original, id, queue, half, namespace, createdAt);
+                encoded = GrpcMessageEncoder.encode(original, id, queue, transactional, namespace, createdAt);
             }
             return encoded;
         }
@@ -127,8 +132,8 @@ final class OrderedMessage extends PendingSend {
     }
 
     void onStored(SenderToProducerCallbacks owner, SendResultEntry entry) {
-        boolean waits = unbatchedForm.half || !entry.getRecallHandle().isEmpty();
-        String transactionId = unbatchedForm.half ? entry.getTransactionId() : "";
+        boolean waits = unbatchedForm.transactional || !entry.getRecallHandle().isEmpty();
+        String transactionId = unbatchedForm.transactional ? entry.getTransactionId() : "";
         onStored(owner, unbatchedForm.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);
     }
 
@@ -146,7 +151,7 @@ final class OrderedMessage extends PendingSend {
     }
 
     @Override
-    protected void failed(SenderToProducerCallbacks owner, ArgosyException failure) {
+    protected void completeWithFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
         SendListener waiting = listener;
         if (waiting == null) {
             return;

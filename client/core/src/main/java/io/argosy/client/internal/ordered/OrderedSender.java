@@ -65,7 +65,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * The maximum difference between the deadlines of messages that are sent in one request. The request fails at the
      * earliest of these deadlines, so a larger difference would cut short the retries of the newer messages.
      */
-    private static final long SHARED_END_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long REQUEST_DEADLINE_SPREAD_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /** The maximum number of messages per request. More would not add throughput, and would delay the response. */
     private static final int REQUEST_MESSAGES_MAX = 4096;
@@ -79,11 +79,11 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     private final RequestHeaderSigner signer;
     private final MessageIdGenerator ids;
-    private final int countMax;
+    private final int requestMessagesMax;
     private final Map<String, TopicLaneSelector> topics = new ConcurrentHashMap<>();
     private final Deque<OrderedLane> readyLanes = new ArrayDeque<>();
 
-    /** One batch sender for each lane, indexed by {@link OrderedLane#number}. */
+    /** One batch sender for each lane, indexed by {@link OrderedLane#laneIndex}. */
     private final List<OrderedBatchSender> batchSenders;
 
     private long acceptedCount;
@@ -100,7 +100,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 .toList();
         this.signer = context.signer();
         this.ids = ids;
-        this.countMax = Math.min(REQUEST_MESSAGES_MAX, options.batchCountMax());
+        this.requestMessagesMax = Math.min(REQUEST_MESSAGES_MAX, options.batchCountMax());
         start();
     }
 
@@ -132,7 +132,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 ? known
                 : topics.computeIfAbsent(
                         message.topic(),
-                        name -> new TopicLaneSelector(route, firstQueue, link.nanoTime(), link::isDown));
+                        name -> new TopicLaneSelector(route, firstQueueSeed, link.nanoTime(), link::isDown));
         QueueRef queue = topic.chooseQueue(message);
         Instant now = link.settings().clock().instant();
         var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, signer.namespace(), now);
@@ -140,7 +140,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             requireOpen();
             long deadlineNanos = link.nanoTime() + deliveryTimeoutNanos;
             OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushTracker);
-            OrderedLane lane = topic.chooseLane(send.groupHash, queue.group());
+            OrderedLane lane = topic.chooseLane(send.messageGroupHash, queue.group());
             send.allowsAnyQueue = message.messageGroup().isEmpty() && Partitioner.allowsAnyQueue(message);
             send.sequence = ++acceptedCount;
             lane.add(send);
@@ -162,11 +162,11 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     @Override
     protected void linger(OrderedLane lane, long nanos) {
-        if (!lane.timerArmed) {
-            lane.timerArmed = link.tryScheduleNanos(
+        if (!lane.lingerTimerArmed) {
+            lane.lingerTimerArmed = link.tryScheduleNanos(
                     nanos,
                     () -> updateAndSend(() -> {
-                        lane.timerArmed = false;
+                        lane.lingerTimerArmed = false;
                         markReadyIfDue(lane);
                     }));
         }
@@ -183,13 +183,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
         boolean leaves = lingerNanos == 0
                 || lane.skipsLinger
-                || lane.queuedSends.size() >= countMax
+                || lane.queuedSends.size() >= requestMessagesMax
                 || lane.queuedBytes >= options.batchBytesMax();
         return leaves ? 0 : lingerNanos - (now - lane.topic.lastSentNanos);
     }
 
     @Override
-    public boolean hasReady() {
+    public boolean hasReadyRequest() {
         while (!readyLanes.isEmpty() && readyLanes.element().queuedSends.isEmpty()) {
             readyLanes.remove().state = SendLane.State.IDLE;
         }
@@ -202,10 +202,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         private final List<OrderedMessage> sends;
         private final long sizeBytes;
         private final long deadlineNanos;
-        private final List<OrderedMessage> toRetry = new ArrayList<>(0);
+        private final List<OrderedMessage> sendsToRetry = new ArrayList<>(0);
 
         /** The messages whose topic or queue the broker lacks, with the error to report if rerouting fails. */
-        private final Map<OrderedMessage, ArgosyException> misrouted = new LinkedHashMap<>();
+        private final Map<OrderedMessage, ArgosyException> misroutedSends = new LinkedHashMap<>();
 
         private final List<OrderedMessage> finishedSends;
         private final List<Runnable> callbacks;
@@ -249,7 +249,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         @Override
         public void send() {
             if (fifoQueueCount > 0) {
-                batchSenders.get(lane.number).send(lane, sends, fifoQueueCount, deadlineNanos, new BatchOutcomes(this));
+                batchSenders
+                        .get(lane.laneIndex)
+                        .send(lane, sends, fifoQueueCount, deadlineNanos, new BatchOutcomes(this));
             } else {
                 sendIndividually(this);
             }
@@ -267,7 +269,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
         @Override
         public void onStored(OrderedMessage send, MessageId id, long queueOffset) {
-            request.finishSend(send, () -> send.onStored(owner, id, queueOffset, "", ""));
+            request.finishSend(send, () -> send.onStored(producerCallbacks, id, queueOffset, "", ""));
         }
 
         @Override
@@ -276,18 +278,19 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
 
         @Override
-        public void failed(OrderedMessage send, CallFailure failure) {
+        public void onFailure(OrderedMessage send, CallFailure failure) {
             onUnsent(send, failure, hadNoEffect(failure));
         }
 
         private void onUnsent(OrderedMessage send, CallFailure failure, boolean nothingHappened) {
             request.newFifoQueueCount = 0;
-            retryOrFail(request, send, nothingHappened, failures.computeIfAbsent(failure, owner::toException));
+            retryOrFail(
+                    request, send, nothingHappened, failures.computeIfAbsent(failure, producerCallbacks::toException));
         }
 
         @Override
         public void onCompleted() {
-            finish(request);
+            refreshStaleRouteAndComplete(request);
         }
     }
 
@@ -303,12 +306,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         long end = first;
         long sizeBytes = 0;
         int groupQueues = lane.queuedSends.element().fitsInBatch() ? lane.fifoQueueCount : 0;
-        List<OrderedMessage> sends = new ArrayList<>(Math.min(countMax, lane.queuedSends.size()));
-        while (!lane.queuedSends.isEmpty() && sends.size() < countMax) {
+        List<OrderedMessage> sends = new ArrayList<>(Math.min(requestMessagesMax, lane.queuedSends.size()));
+        while (!lane.queuedSends.isEmpty() && sends.size() < requestMessagesMax) {
             OrderedMessage next = lane.queuedSends.element();
             long nextEnd = retryDeadlineNanos(next, now);
             boolean fits = sizeBytes + next.sizeBytes <= options.batchBytesMax()
-                    && nextEnd - first <= Math.min(expiryMarginNanos, SHARED_END_NANOS)
+                    && nextEnd - first <= Math.min(expiryMarginNanos, REQUEST_DEADLINE_SPREAD_NANOS_MAX)
                     && (groupQueues == 0 || next.fitsInBatch());
             if (!sends.isEmpty() && !fits) {
                 break;
@@ -360,8 +363,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                     }
 
                     @Override
-                    public void failed(CallFailure failure) {
-                        OrderedSender.this.failed(request, failure);
+                    public void onFailure(CallFailure failure) {
+                        OrderedSender.this.onRequestFailed(request, failure);
                     }
 
                     @Override
@@ -371,7 +374,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
                     @Override
                     public boolean isAbandoned() {
-                        if (link.nanoTime() - leftNanos >= FAILOVER_NANOS) {
+                        if (link.nanoTime() - leftNanos >= FAILOVER_DELAY_NANOS) {
                             request.failoverQueue = request.lane.topic.failoverTarget(request.lane.brokerGroup);
                         }
                         return request.failoverQueue.isPresent();
@@ -391,10 +394,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         if (response.getEntriesCount() != request.sends.size()) {
             boolean rejected =
                     !StatusCodeClassifier.isSuccess(response.getStatus().getCode());
-            failed(
+            onRequestFailed(
                     request,
                     rejected
-                            ? StatusCodeClassifier.failure(response.getStatus(), description(request))
+                            ? StatusCodeClassifier.toCallFailure(response.getStatus(), description(request))
                             : new CallFailure(
                                     CallFailure.Kind.UNKNOWN_OUTCOME,
                                     0,
@@ -410,25 +413,27 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             var entry = response.getEntries(i);
             Status status = entry.getStatus();
             if (status.getCode() == Code.OK) {
-                request.finishSend(send, () -> send.onStored(owner, entry));
+                request.finishSend(send, () -> send.onStored(producerCallbacks, entry));
             } else if (StatusCodeClassifier.isRetryable(status.getCode()) && retryDeadlineNanos(send, now) - now > 0) {
                 send.maybeStored |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
-                request.toRetry.add(send);
+                request.sendsToRetry.add(send);
             } else {
                 ArgosyException failure = failures.computeIfAbsent(
-                        status, each -> owner.toException(StatusCodeClassifier.failure(each, description(request))));
+                        status,
+                        each -> producerCallbacks.toException(
+                                StatusCodeClassifier.toCallFailure(each, description(request))));
                 rerouteOrFail(request, send, failure);
             }
         }
-        finish(request);
+        refreshStaleRouteAndComplete(request);
     }
 
-    private void failed(Request request, CallFailure failure) {
-        ArgosyException exception = owner.toException(failure);
+    private void onRequestFailed(Request request, CallFailure failure) {
+        ArgosyException exception = producerCallbacks.toException(failure);
         for (OrderedMessage send : request.sends) {
             retryOrFail(request, send, hadNoEffect(failure), exception);
         }
-        finish(request);
+        refreshStaleRouteAndComplete(request);
     }
 
     private static boolean hadNoEffect(CallFailure failure) {
@@ -444,7 +449,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
         if ((nothingHappened || request.failoverQueue.isPresent()) && retryDeadlineNanos(send, now) - now > 0) {
             send.maybeStored |= !nothingHappened;
-            request.toRetry.add(send);
+            request.sendsToRetry.add(send);
         } else {
             rerouteOrFail(request, send, failure);
         }
@@ -452,9 +457,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
     private void rerouteOrFail(Request request, OrderedMessage send, ArgosyException failure) {
         if (failure instanceof Refused && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !send.maybeStored) {
-            request.misrouted.put(send, failure);
+            request.misroutedSends.put(send, failure);
         } else {
-            request.finishSend(send, () -> send.failed(owner, failure));
+            request.finishSend(send, () -> send.completeWithFailure(producerCallbacks, failure));
         }
     }
 
@@ -463,15 +468,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * route is refreshed first. Later messages wait meanwhile, which preserves the order.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The route refresh never fails, so its future is ignored.
-    private void finish(Request request) {
-        if (request.misrouted.isEmpty()) {
-            complete(request, false);
+    private void refreshStaleRouteAndComplete(Request request) {
+        if (request.misroutedSends.isEmpty()) {
+            completeRequest(request, false);
             return;
         }
-        OrderedMessage oldest = request.misrouted.keySet().iterator().next();
+        OrderedMessage oldest = request.misroutedSends.keySet().iterator().next();
         link.staleRoutes()
                 .refreshForRetry(request.lane.topic.name, oldest.routeRetries, request.deadlineNanos)
-                .thenAccept(retry -> complete(request, retry));
+                .thenAccept(retry -> completeRequest(request, retry));
     }
 
     /**
@@ -480,12 +485,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      */
     private void reroute(Request request, boolean retry) {
         Map<OrderedLane, List<OrderedMessage>> moved = new LinkedHashMap<>();
-        request.misrouted.forEach((send, failure) -> {
+        request.misroutedSends.forEach((send, failure) -> {
             Optional<OrderedLane> to = retry && !closed ? reassignQueue(request.lane, send) : Optional.empty();
             if (to.isPresent()) {
                 moved.computeIfAbsent(to.get(), lane -> new ArrayList<>()).add(send);
             } else {
-                request.finishSend(send, () -> send.failed(owner, failure));
+                request.finishSend(send, () -> send.completeWithFailure(producerCallbacks, failure));
             }
         });
         moved.forEach((to, sends) -> {
@@ -507,9 +512,10 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             // original error, which says the same.
             return Optional.empty();
         }
-        OrderedLane to =
-                queue.group().equals(from.brokerGroup) ? from : from.topic.chooseLane(send.groupHash, queue.group());
-        if (send.groupHash != 0 && !to.equals(from) && to.sentSequenceMax > send.sequence) {
+        OrderedLane to = queue.group().equals(from.brokerGroup)
+                ? from
+                : from.topic.chooseLane(send.messageGroupHash, queue.group());
+        if (send.messageGroupHash != 0 && !to.equals(from) && to.sentSequenceMax > send.sequence) {
             return Optional.empty();
         }
         send.moveTo(queue);
@@ -519,7 +525,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     /** Completes a request. The next request is sent before user callbacks run, because they may be slow. */
-    private void complete(Request request, boolean retryMisrouted) {
+    private void completeRequest(Request request, boolean retryMisrouted) {
         OrderedLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
         updateAndSend(() -> {
@@ -527,18 +533,18 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             limiter.releaseRequest(this);
             lane.fifoQueueCount = request.newFifoQueueCount;
             if (closed) {
-                lane.topic.pendingMessages -= request.toRetry.size();
-                dropped.addAll(request.toRetry);
+                lane.topic.pendingMessages -= request.sendsToRetry.size();
+                dropped.addAll(request.sendsToRetry);
             } else {
-                for (int i = request.toRetry.size() - 1; i >= 0; i--) {
-                    lane.addFirst(request.toRetry.get(i));
+                for (int i = request.sendsToRetry.size() - 1; i >= 0; i--) {
+                    lane.addFirst(request.sendsToRetry.get(i));
                 }
                 request.failoverQueue.ifPresent(queue -> failOver(lane, queue));
             }
             reroute(request, retryMisrouted);
             lane.state = SendLane.State.IDLE;
             lane.topic.pendingMessages -= request.finishedSends.size();
-            if (request.toRetry.isEmpty()) {
+            if (request.sendsToRetry.isEmpty()) {
                 lane.retries = 0;
             } else {
                 lane.retryAtNanos = link.nanoTime() + TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(lane.retries));
@@ -548,7 +554,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         });
         releaseBuffer(request.finishedSends);
         runCallbacks(request.finishedSends, () -> request.callbacks.forEach(Runnable::run));
-        fail(dropped, closedFailure());
+        fail(dropped, producerClosedFailure());
     }
 
     /**
@@ -558,7 +564,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      */
     private void failOver(OrderedLane from, QueueRef queue) {
         OrderedLane to = from.topic.chooseLane(0, queue.group());
-        List<OrderedMessage> moved = from.removeMovable();
+        List<OrderedMessage> moved = from.removeMessagesEligibleForFailover();
         for (int i = moved.size() - 1; i >= 0; i--) {
             moved.get(i).moveTo(queue);
             to.addFirst(moved.get(i));

@@ -31,7 +31,7 @@ final class TopicLaneSelector {
      */
     static final int LANES = 4;
 
-    private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> groups) {
+    private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> brokerGroups) {
 
         static WritableQueues of(TopicRoute route) {
             List<RouteQueue> writable = route.writableQueues();
@@ -91,7 +91,7 @@ final class TopicLaneSelector {
             throw MissingQueueErrors.noWritableQueue(name);
         }
         if (message.messageGroup().isPresent()) {
-            return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.groups), ANY_QUEUE_ID);
+            return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.brokerGroups), ANY_QUEUE_ID);
         }
         OptionalInt wanted = Partitioner.queueIndexOf(message, queues.size());
         if (wanted.isEmpty()) {
@@ -118,7 +118,7 @@ final class TopicLaneSelector {
     /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
     private RouteQueue nextQueue(WritableQueues now) {
         int first = roundRobin;
-        for (int i = 0; i < now.queues.size() && now.groups.size() > 1; i++) {
+        for (int i = 0; i < now.queues.size() && now.brokerGroups.size() > 1; i++) {
             RouteQueue queue = now.queues.get(Math.floorMod(first + i, now.queues.size()));
             if (!isGroupDown.test(queue.group())) {
                 return queue;
@@ -172,7 +172,7 @@ final class TopicLaneSelector {
         }
         OrderedLane best = all.get(0);
         for (OrderedLane lane : all) {
-            if (lane.load() < best.load()) {
+            if (lane.outstandingWorkCount() < best.outstandingWorkCount()) {
                 best = lane;
             }
         }
@@ -188,12 +188,12 @@ final class TopicLaneSelector {
      * their outcome, unless the previous broker group is down.
      */
     boolean awaitsFormerLane(OrderedLane lane) {
-        List<String> current = writableQueues.route.groups();
+        List<String> current = writableQueues.route.brokerGroups();
         if (lanes.size() == 1 || !current.contains(lane.brokerGroup)) {
             return false;
         }
         for (Map.Entry<String, List<OrderedLane>> other : lanes.entrySet()) {
-            if (other.getValue().get(lane.number).load() > 0
+            if (other.getValue().get(lane.laneIndex).outstandingWorkCount() > 0
                     && !current.contains(other.getKey())
                     && !isGroupDown.test(other.getKey())) {
                 return true;

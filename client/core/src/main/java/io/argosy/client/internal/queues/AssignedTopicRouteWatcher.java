@@ -20,11 +20,11 @@ import java.util.function.ObjLongConsumer;
 public final class AssignedTopicRouteWatcher {
 
     private final ClusterLink link;
-    private final Function<QueueRef, CompletableFuture<Long>> start;
+    private final Function<QueueRef, CompletableFuture<Long>> startOffsetLookup;
     private final ObjLongConsumer<QueueRef> startQueue;
     private final Function<QueueRef, OptionalLong> stopQueue;
     private final Consumer<TopicRoute> routes = this::applyRoute;
-    private final Map<String, NewQueueAutoAssigner> topics = new ConcurrentHashMap<>();
+    private final Map<String, NewQueueAutoAssigner> assignersByTopic = new ConcurrentHashMap<>();
 
     /**
      * The read positions of queues that the consumer stopped reading because their broker group was gone. They are kept
@@ -37,18 +37,18 @@ public final class AssignedTopicRouteWatcher {
     /**
      * Starts following routes.
      *
-     * @param start returns the start offset of a new queue
+     * @param startOffsetLookup returns the start offset of a new queue
      * @param startQueue starts reading a queue at an offset; it must not block
      * @param stopQueue stops reading a queue whose broker group has left the route, and returns its position; it must not
      *     block
      */
     public AssignedTopicRouteWatcher(
             ClusterLink link,
-            Function<QueueRef, CompletableFuture<Long>> start,
+            Function<QueueRef, CompletableFuture<Long>> startOffsetLookup,
             ObjLongConsumer<QueueRef> startQueue,
             Function<QueueRef, OptionalLong> stopQueue) {
         this.link = link;
-        this.start = start;
+        this.startOffsetLookup = startOffsetLookup;
         this.startQueue = startQueue;
         this.stopQueue = stopQueue;
         link.addRouteListener(routes);
@@ -57,7 +57,8 @@ public final class AssignedTopicRouteWatcher {
     /** Watches a topic's route for new and removed queues. The consumer is already reading {@code queues}. */
     public void add(String topic, Collection<QueueRef> queues) {
         savedPositions.keySet().removeIf(queue -> queue.topic().equals(topic));
-        topics.computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::startReading))
+        assignersByTopic
+                .computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::startReading))
                 .add(queues);
     }
 
@@ -69,12 +70,12 @@ public final class AssignedTopicRouteWatcher {
     private CompletableFuture<Long> start(QueueRef queue) {
         SavedPosition before = savedPositions.get(queue);
         if (before == null) {
-            return start.apply(queue);
+            return startOffsetLookup.apply(queue);
         }
         return link.fetchGroupUuid(queue.group())
                 .thenCompose(uuid -> uuid.equals(before.groupUuid)
                         ? CompletableFuture.completedFuture(before.position)
-                        : start.apply(queue));
+                        : startOffsetLookup.apply(queue));
     }
 
     private void startReading(QueueRef queue, long offset) {
@@ -82,17 +83,17 @@ public final class AssignedTopicRouteWatcher {
         startQueue.accept(queue, offset);
     }
 
-    private void end(QueueRef queue) {
+    private void stopQueueAndSavePosition(QueueRef queue) {
         stopQueue
                 .apply(queue)
-                .ifPresent(
-                        position -> savedPositions.put(queue, new SavedPosition(link.uuid(queue.group()), position)));
+                .ifPresent(position ->
+                        savedPositions.put(queue, new SavedPosition(link.brokerGroupUuid(queue.group()), position)));
     }
 
     private void applyRoute(TopicRoute route) {
-        NewQueueAutoAssigner topic = topics.get(route.topic());
+        NewQueueAutoAssigner topic = assignersByTopic.get(route.topic());
         if (topic != null && !topic.hasApplied(route)) {
-            topic.applyRoute(route, link::isDown, this::end);
+            topic.applyRoute(route, link::isDown, this::stopQueueAndSavePosition);
         }
     }
 

@@ -26,7 +26,7 @@ public final class NewQueueAutoAssigner {
 
     private static final Logger log = LoggerFactory.getLogger(NewQueueAutoAssigner.class);
 
-    private final Function<QueueRef, CompletableFuture<Long>> start;
+    private final Function<QueueRef, CompletableFuture<Long>> startOffsetLookup;
     private final ObjLongConsumer<QueueRef> startQueue;
     private final Set<QueueRef> knownQueues = ConcurrentHashMap.newKeySet();
     private volatile @Nullable TopicRoute appliedRoute;
@@ -34,13 +34,13 @@ public final class NewQueueAutoAssigner {
     /**
      * Creates a tracker that knows no queue yet.
      *
-     * @param start returns the start offset of a new queue
-     * @param startQueue starts reading a queue at an offset; it must not block if {@code start} completes on a network
+     * @param startOffsetLookup returns the start offset of a new queue
+     * @param startQueue starts reading a queue at an offset; it must not block if {@code startOffsetLookup} completes on a network
      *     thread
      */
     public NewQueueAutoAssigner(
-            Function<QueueRef, CompletableFuture<Long>> start, ObjLongConsumer<QueueRef> startQueue) {
-        this.start = start;
+            Function<QueueRef, CompletableFuture<Long>> startOffsetLookup, ObjLongConsumer<QueueRef> startQueue) {
+        this.startOffsetLookup = startOffsetLookup;
         this.startQueue = startQueue;
     }
 
@@ -95,7 +95,7 @@ public final class NewQueueAutoAssigner {
     }
 
     private CompletableFuture<Long> startReading(QueueRef queue) {
-        return start.apply(queue).whenComplete((offset, failure) -> {
+        return startOffsetLookup.apply(queue).whenComplete((offset, failure) -> {
             if (failure == null) {
                 startQueue.accept(queue, offset);
             } else {

@@ -56,7 +56,7 @@ public final class OffsetClient {
                         .setMessageQueue(toProto(queue))
                         .setOffset(offset)
                         .build(),
-                signer.withExpectedGroup(queue.group(), groupUuid),
+                signer.withExpectedBrokerGroup(queue.group(), groupUuid),
                 "committing offset " + offset + " of " + queue,
                 timeout,
                 UpdateOffsetResponse::getStatus);
@@ -81,12 +81,12 @@ public final class OffsetClient {
         return response.thenApply(offset -> switch (offset.getStatus().getCode()) {
             case OK -> OptionalLong.of(offset.getOffset());
             case OFFSET_NOT_FOUND, CONSUMER_GROUP_NOT_FOUND, NOT_FOUND -> OptionalLong.empty();
-            default -> throw StatusCodeClassifier.failure(offset.getStatus(), what);
+            default -> throw StatusCodeClassifier.toCallFailure(offset.getStatus(), what);
         });
     }
 
     /** Looks up the offset that {@code policy} selects. Only the TIMESTAMP policy uses {@code time}. */
-    public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
+    public CompletableFuture<Long> queryOffset(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
         var request =
                 QueryOffsetRequest.newBuilder().setMessageQueue(toProto(queue)).setQueryOffsetPolicy(policy);
         if (policy == QueryOffsetPolicy.TIMESTAMP) {
@@ -107,7 +107,7 @@ public final class OffsetClient {
     public CompletableFuture<Long> resumeOffset(QueueRef queue) {
         return committedOffset(queue)
                 .thenCombine(
-                        query(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH),
+                        queryOffset(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH),
                         (committed, beginning) -> Math.max(committed.orElse(beginning), beginning));
     }
 

@@ -72,9 +72,9 @@ public final class QueueAssignmentPoller {
 
         /**
          * Notifies the consumer that queues were revoked or assigned, or that an assignment request was rejected. The
-         * details come from {@link #takeRevoked}, {@link #takeAssigned} and {@link #problem}.
+         * details come from {@link #takeRevoked}, {@link #takeAssigned} and {@link #unreportedRejection}.
          */
-        void onChanged();
+        void onAssignmentChanged();
 
         /** Returns whether the application has polled the consumer recently enough to keep its assigned queues. */
         boolean wasPolledRecently();
@@ -83,33 +83,33 @@ public final class QueueAssignmentPoller {
     /**
      * A member of a consumer group.
      *
-     * @param member the member's ID, which is unique within the consumer group
+     * @param memberId the member's ID, which is unique within the consumer group
      * @param group the consumer group
      * @param sequence the counter that numbers the member's assignment requests, so that the leader can ignore a
      *     request that arrives after a newer one
      */
-    public record Member(String member, String group, ShareStrategy strategy, AtomicLong sequence) {}
+    public record Member(String memberId, String group, ShareStrategy strategy, AtomicLong sequence) {}
 
     /** The state of an assigned queue until its release. The package documentation lists the transitions. */
     private enum State {
         /** The queue is assigned to this member. */
-        MINE,
+        ASSIGNED,
         /** The leader has assigned the queue to another member. */
-        UNWANTED,
+        REASSIGNED,
         /** The queue is being revoked, and the application is finishing the messages that it polled from it. */
-        ENDING,
+        REVOKING,
         /** The consumer has stopped reading the revoked queue, and is committing its offset. */
-        ENDED
+        COMMITTING
     }
 
-    private static final class HeldQueue {
+    private static final class OwnedQueue {
         private final QueueRef queue;
-        private State state = State.MINE;
+        private State state = State.ASSIGNED;
         private boolean readStarted;
         /** Whether the application's rebalance listener has been told that this queue is assigned. */
         private boolean listenerNotified;
 
-        HeldQueue(QueueRef queue) {
+        OwnedQueue(QueueRef queue) {
             this.queue = queue;
         }
     }
@@ -124,7 +124,7 @@ public final class QueueAssignmentPoller {
     private final String description;
 
     // This consumer's queues, by queue ID. Guarded by this object's monitor.
-    private final Map<Integer, HeldQueue> heldQueues = new TreeMap<>();
+    private final Map<Integer, OwnedQueue> heldQueues = new TreeMap<>();
     private final Set<QueueRef> lostQueues = new HashSet<>();
     private CompletableFuture<Void> pendingRelease = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
@@ -135,7 +135,7 @@ public final class QueueAssignmentPoller {
     private int generation;
 
     private volatile long leaseEndNanos;
-    private @Nullable CallFailure problem;
+    private @Nullable CallFailure unreportedRejection;
     private String lastReportedError = "";
     /** While leaving its consumer group, the consumer releases all queues and accepts no new ones. */
     private boolean leaving;
@@ -210,7 +210,7 @@ public final class QueueAssignmentPoller {
         return ShareQueuesRequest.newBuilder()
                 .setGroup(member.group)
                 .setTopic(topic)
-                .setMember(member.member)
+                .setMember(member.memberId)
                 .setStrategy(member.strategy)
                 .addAllHeld(heldQueues.keySet())
                 .setWaitMillis((int) wait.toMillis())
@@ -244,11 +244,11 @@ public final class QueueAssignmentPoller {
                         RESPONSE_TIMEOUT,
                         ResponseCallback.of(
                                 responses -> onResponse(mine, sentNanos, responses.get(0)),
-                                failure -> failed(mine, failure)))
+                                failure -> onPollFailed(mine, failure)))
                 .orElse(null);
     }
 
-    private synchronized void failed(int asked, CallFailure failure) {
+    private synchronized void onPollFailed(int asked, CallFailure failure) {
         if (generation == asked) {
             log.debug("{} got no response reason={}", description, failure.getMessage());
             pollAfter(BUSY_RETRY_MILLIS);
@@ -268,11 +268,11 @@ public final class QueueAssignmentPoller {
             log.debug("{} must wait code={} message={}", description, status.getCode(), status.getMessage());
             pollAfter(BUSY_RETRY_MILLIS);
         } else {
-            CallFailure rejection = StatusCodeClassifier.failure(status, description);
+            CallFailure rejection = StatusCodeClassifier.toCallFailure(status, description);
             if (!rejection.getMessage().equals(lastReportedError)) {
                 lastReportedError = rejection.getMessage();
-                problem = rejection;
-                owner.onChanged();
+                unreportedRejection = rejection;
+                owner.onAssignmentChanged();
             }
             pollAfter(RETRY_MILLIS);
         }
@@ -280,24 +280,24 @@ public final class QueueAssignmentPoller {
 
     /** Applies the queue IDs that the leader assigned. Returns the milliseconds until the next request. */
     private long applyAssignment(Set<Integer> mine) {
-        for (HeldQueue hold : heldQueues.values()) {
-            if (hold.state == State.MINE || hold.state == State.UNWANTED) {
-                hold.state = mine.contains(hold.queue.queueId()) ? State.MINE : State.UNWANTED;
+        for (OwnedQueue hold : heldQueues.values()) {
+            if (hold.state == State.ASSIGNED || hold.state == State.REASSIGNED) {
+                hold.state = mine.contains(hold.queue.queueId()) ? State.ASSIGNED : State.REASSIGNED;
             }
         }
-        if (heldQueues.values().stream().anyMatch(hold -> hold.state == State.UNWANTED)) {
-            owner.onChanged();
+        if (heldQueues.values().stream().anyMatch(hold -> hold.state == State.REASSIGNED)) {
+            owner.onAssignmentChanged();
         }
         boolean more = false;
         for (int id : mine) {
             if (!leaving && !heldQueues.containsKey(id)) {
-                HeldQueue hold = new HeldQueue(new QueueRef(topic, brokerGroup, id));
+                OwnedQueue hold = new OwnedQueue(new QueueRef(topic, brokerGroup, id));
                 heldQueues.put(id, hold);
                 fetchOffset(hold);
                 more = true;
             }
         }
-        boolean leaving = this.leaving || heldQueues.values().stream().anyMatch(hold -> hold.state != State.MINE);
+        boolean leaving = this.leaving || heldQueues.values().stream().anyMatch(hold -> hold.state != State.ASSIGNED);
         return leaving ? RETRY_MILLIS : more ? 0 : SHORT_RETRY_MILLIS;
     }
 
@@ -308,12 +308,12 @@ public final class QueueAssignmentPoller {
 
     // --- Assigned queues.
 
-    private void fetchOffset(HeldQueue hold) {
+    private void fetchOffset(OwnedQueue hold) {
         offsets.resumeOffset(hold.queue).whenComplete((offset, failure) -> onOffsetFetched(hold, offset, failure));
     }
 
-    private synchronized void onOffsetFetched(HeldQueue hold, @Nullable Long offset, @Nullable Throwable failure) {
-        if (!isHeld(hold) || hold.state == State.ENDING || hold.state == State.ENDED) {
+    private synchronized void onOffsetFetched(OwnedQueue hold, @Nullable Long offset, @Nullable Throwable failure) {
+        if (!isStillOwned(hold) || hold.state == State.REVOKING || hold.state == State.COMMITTING) {
             return;
         }
         if (offset == null) {
@@ -324,25 +324,25 @@ public final class QueueAssignmentPoller {
         hold.readStarted = true;
         // Report the assignment before starting to read, so that the application is notified of the queue before it can
         // poll a message from it.
-        owner.onChanged();
+        owner.onAssignmentChanged();
         owner.start(hold.queue, offset);
     }
 
-    private synchronized void retryFetchOffset(HeldQueue hold) {
-        if (isHeld(hold)) {
+    private synchronized void retryFetchOffset(OwnedQueue hold) {
+        if (isStillOwned(hold)) {
             fetchOffset(hold);
         }
     }
 
-    private boolean isHeld(HeldQueue hold) {
+    private boolean isStillOwned(OwnedQueue hold) {
         return hold.equals(heldQueues.get(hold.queue.queueId()));
     }
 
     /** Returns the queues that were newly assigned since the last call. */
     synchronized Set<QueueRef> takeAssigned() {
         Set<QueueRef> arrived = new HashSet<>();
-        for (HeldQueue hold : heldQueues.values()) {
-            if (hold.readStarted && !hold.listenerNotified && hold.state == State.MINE) {
+        for (OwnedQueue hold : heldQueues.values()) {
+            if (hold.readStarted && !hold.listenerNotified && hold.state == State.ASSIGNED) {
                 hold.listenerNotified = true;
                 arrived.add(hold.queue);
             }
@@ -365,9 +365,9 @@ public final class QueueAssignmentPoller {
     synchronized Set<QueueRef> takeRevoked() {
         Set<QueueRef> leaving = new HashSet<>(lostQueues);
         lostQueues.clear();
-        for (HeldQueue hold : heldQueues.values()) {
-            if (hold.state == State.UNWANTED || (this.leaving && hold.state == State.MINE)) {
-                hold.state = State.ENDING;
+        for (OwnedQueue hold : heldQueues.values()) {
+            if (hold.state == State.REASSIGNED || (this.leaving && hold.state == State.ASSIGNED)) {
+                hold.state = State.REVOKING;
                 if (hold.listenerNotified) {
                     leaving.add(hold.queue);
                 }
@@ -383,17 +383,17 @@ public final class QueueAssignmentPoller {
      *     committed
      */
     synchronized CompletableFuture<Void> releaseRevoked(boolean finished) {
-        List<HeldQueue> ended = heldQueues.values().stream()
-                .filter(hold -> hold.state == State.ENDING)
+        List<OwnedQueue> ended = heldQueues.values().stream()
+                .filter(hold -> hold.state == State.REVOKING)
                 .toList();
         if (ended.isEmpty()) {
             return pendingRelease;
         }
         List<CompletableFuture<?>> commits = new ArrayList<>();
-        for (HeldQueue hold : ended) {
-            hold.state = State.ENDED;
+        for (OwnedQueue hold : ended) {
+            hold.state = State.COMMITTING;
             // Read the UUID first, so that it cannot be newer than the position.
-            ByteString groupUuid = link.uuid(hold.queue.group());
+            ByteString groupUuid = link.brokerGroupUuid(hold.queue.group());
             OptionalLong position = owner.stopQueue(hold.queue);
             if (finished && position.isPresent()) {
                 commits.add(commit(hold.queue, position.getAsLong(), groupUuid));
@@ -423,8 +423,8 @@ public final class QueueAssignmentPoller {
         });
     }
 
-    private synchronized void release(List<HeldQueue> ended) {
-        ended.stream().filter(this::isHeld).forEach(hold -> heldQueues.remove(hold.queue.queueId()));
+    private synchronized void release(List<OwnedQueue> ended) {
+        ended.stream().filter(this::isStillOwned).forEach(hold -> heldQueues.remove(hold.queue.queueId()));
         if (!leaving) {
             pollNow();
         }
@@ -482,21 +482,21 @@ public final class QueueAssignmentPoller {
                         ? "no leader has responded for " + LEASE_DURATION.toSeconds() + " s"
                         : "the application has not polled for too long",
                 heldQueues.keySet());
-        for (HeldQueue hold : heldQueues.values()) {
+        for (OwnedQueue hold : heldQueues.values()) {
             OptionalLong unused = owner.stopQueue(hold.queue);
-            if (hold.listenerNotified && (hold.state == State.MINE || hold.state == State.UNWANTED)) {
+            if (hold.listenerNotified && (hold.state == State.ASSIGNED || hold.state == State.REASSIGNED)) {
                 lostQueues.add(hold.queue);
             }
         }
         heldQueues.clear();
-        owner.onChanged();
+        owner.onAssignmentChanged();
         pollNow();
     }
 
     /** Returns and clears the leader's latest rejection. Consecutive ones with the same reason are returned once. */
-    synchronized Optional<CallFailure> problem() {
-        Optional<CallFailure> found = Optional.ofNullable(problem);
-        problem = null;
+    synchronized Optional<CallFailure> takeUnreportedRejection() {
+        Optional<CallFailure> found = Optional.ofNullable(unreportedRejection);
+        unreportedRejection = null;
         return found;
     }
 }

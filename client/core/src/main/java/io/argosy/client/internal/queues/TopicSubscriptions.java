@@ -45,7 +45,7 @@ public final class TopicSubscriptions {
     private final QueueAssignmentPoller.Member member;
     private final OffsetClient offsets;
     private final RebalanceListener listener;
-    private final PullQueuePrefetcher reader;
+    private final PullQueuePrefetcher prefetcher;
     private final Consumer<String> onJoined;
     private final Consumer<TopicRoute> routes = this::applyRoute;
 
@@ -69,14 +69,14 @@ public final class TopicSubscriptions {
             QueueAssignmentPoller.Member member,
             OffsetClient offsets,
             RebalanceListener listener,
-            PullQueuePrefetcher reader,
+            PullQueuePrefetcher prefetcher,
             Consumer<String> onJoined) {
         this.link = link;
         this.signer = signer;
         this.member = member;
         this.offsets = offsets;
         this.listener = listener;
-        this.reader = reader;
+        this.prefetcher = prefetcher;
         this.onJoined = onJoined;
         this.lastPollNanos = link.nanoTime();
         link.addRouteListener(routes);
@@ -120,7 +120,7 @@ public final class TopicSubscriptions {
     /** Creates and returns a poller for each broker group in the route that has none yet. */
     private List<QueueAssignmentPoller> createPollers(TopicRoute route) {
         List<QueueAssignmentPoller> added = new ArrayList<>();
-        for (String brokerGroup : route.groups()) {
+        for (String brokerGroup : route.brokerGroups()) {
             QueueAssignmentPoller claim = new QueueAssignmentPoller(
                     link, signer, member, route.topic(), brokerGroup, offsets, new ReaderAdapter());
             if (pollers.putIfAbsent(new AssignmentKey(route.topic(), brokerGroup), claim) == null) {
@@ -204,7 +204,7 @@ public final class TopicSubscriptions {
             listener.assigned(Set.copyOf(arrived));
         }
         for (QueueAssignmentPoller claim : all) {
-            Optional<CallFailure> problem = claim.problem();
+            Optional<CallFailure> problem = claim.takeUnreportedRejection();
             if (problem.isPresent()) {
                 assignmentChanged.set(true); // Check again on the next poll: there may be more errors to report.
                 throw problem.get();
@@ -259,7 +259,7 @@ public final class TopicSubscriptions {
             if (!CallbackDeadlockGuard.awaitCompletion(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
                 log.warn(
                         "the leave request did not reach the cluster in time, so queues are reassigned later member={}",
-                        member.member());
+                        member.memberId());
             }
         }
     }
@@ -268,20 +268,20 @@ public final class TopicSubscriptions {
 
         @Override
         public void start(QueueRef queue, long offset) {
-            reader.startQueue(queue, offset);
+            prefetcher.startQueue(queue, offset);
         }
 
         @Override
         public OptionalLong stopQueue(QueueRef queue) {
-            OptionalLong end = reader.stopQueue(queue);
+            OptionalLong end = prefetcher.stopQueue(queue);
             Long first = unprocessedOffsets.get(queue);
             return first == null || end.isEmpty() ? end : OptionalLong.of(Math.min(first, end.getAsLong()));
         }
 
         @Override
-        public void onChanged() {
+        public void onAssignmentChanged() {
             assignmentChanged.set(true);
-            reader.wakeUpPoll();
+            prefetcher.wakeUpPoll();
         }
 
         @Override

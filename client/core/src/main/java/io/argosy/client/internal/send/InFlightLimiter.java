@@ -26,9 +26,9 @@ public final class InFlightLimiter {
     /** Builds requests from queued messages. Its methods are called only with the limiter's lock held. */
     public interface RequestSource {
 
-        boolean hasReady();
+        boolean hasReadyRequest();
 
-        /** Builds the next request. May be called only if {@link #hasReady} is true. */
+        /** Builds the next request. May be called only if {@link #hasReadyRequest} is true. */
         Request nextRequest();
     }
 
@@ -48,7 +48,7 @@ public final class InFlightLimiter {
     private final List<SourceState> sources = new ArrayList<>(2);
     private int nextSource;
     private int requestsInFlight;
-    private long bytes;
+    private long bytesInFlight;
 
     public InFlightLimiter(int requestsMax, long bytesMax) {
         this.requestsMax = requestsMax;
@@ -72,7 +72,7 @@ public final class InFlightLimiter {
      * Builds and returns as many ready requests as the in-flight limits allow, taking the request sources in turn. The
      * caller must hold the limiter's lock.
      */
-    public List<Request> takeReady() {
+    public List<Request> takeReadyRequests() {
         List<Request> leaving = List.of();
         while (advanceToReadySource()) {
             SourceState gate = sources.get(nextSource);
@@ -80,7 +80,7 @@ public final class InFlightLimiter {
             gate.requestsInFlight++;
             nextSource = (nextSource + 1) % sources.size();
             requestsInFlight++;
-            bytes += next.sizeBytes();
+            bytesInFlight += next.sizeBytes();
             if (leaving.isEmpty()) {
                 leaving = new ArrayList<>(2);
             }
@@ -92,8 +92,9 @@ public final class InFlightLimiter {
     private boolean advanceToReadySource() {
         for (int i = 0; i < sources.size(); i++) {
             SourceState gate = sources.get(nextSource);
-            boolean hasRoom = (requestsInFlight < requestsMax && bytes < bytesMax) || gate.requestsInFlight == 0;
-            if (hasRoom && gate.source.hasReady()) {
+            boolean hasRoom =
+                    (requestsInFlight < requestsMax && bytesInFlight < bytesMax) || gate.requestsInFlight == 0;
+            if (hasRoom && gate.source.hasReadyRequest()) {
                 return true;
             }
             nextSource = (nextSource + 1) % sources.size();
@@ -108,7 +109,7 @@ public final class InFlightLimiter {
 
     /** Releases the bytes of a request's completed messages. The caller must hold the limiter's lock. */
     public void releaseBytes(long partBytes) {
-        bytes -= partBytes;
+        bytesInFlight -= partBytes;
     }
 
     /** Releases a request whose messages have all completed. The caller must hold the limiter's lock. */

@@ -28,14 +28,14 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * How long a message is retried against an unavailable broker group before it is sent to another broker group.
      * Waiting avoids duplicates, because only the original broker group can recognize a retry.
      */
-    protected static final long FAILOVER_NANOS = Duration.ofSeconds(2).toNanos();
+    protected static final long FAILOVER_DELAY_NANOS = Duration.ofSeconds(2).toNanos();
 
     protected final ClusterLink link;
-    protected final SenderToProducerCallbacks owner;
+    protected final SenderToProducerCallbacks producerCallbacks;
     protected final SendOptions options;
     protected final InFlightLimiter limiter;
     protected final ReentrantLock lock;
-    protected final int firstQueue;
+    protected final int firstQueueSeed;
     protected final long lingerNanos;
     protected final long deliveryTimeoutNanos;
     /** A tenth of the delivery timeout. An unsent message this close to its deadline fails without being sent. */
@@ -51,11 +51,11 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
 
     protected LaneSender(SenderContext context) {
         this.link = context.link();
-        this.owner = context.owner();
+        this.producerCallbacks = context.producerCallbacks();
         this.options = context.options();
         this.limiter = context.limiter();
         this.lock = limiter.lock();
-        this.firstQueue = context.firstQueue();
+        this.firstQueueSeed = context.firstQueueSeed();
         this.lingerNanos = options.linger().toNanos();
         this.deliveryTimeoutNanos = options.deliveryTimeout().toNanos();
         this.expiryMarginNanos = deliveryTimeoutNanos / 10;
@@ -97,7 +97,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         lock.lock();
         try {
             change.run();
-            leaving = limiter.takeReady();
+            leaving = limiter.takeReadyRequests();
         } finally {
             lock.unlock();
         }
@@ -128,7 +128,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         for (M send : sends) {
             bytes += send.bufferedBytes;
         }
-        owner.releaseBuffer(bytes);
+        producerCallbacks.releaseBuffer(bytes);
     }
 
     /** Runs the application's callbacks. They may be slow, so callers send the next request first. */
@@ -142,9 +142,9 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
 
     protected final void fail(List<M> sends, CallFailure reason) {
         if (!sends.isEmpty()) {
-            ArgosyException failure = owner.toException(reason);
+            ArgosyException failure = producerCallbacks.toException(reason);
             releaseBuffer(sends);
-            runCallbacks(sends, () -> sends.forEach(send -> send.failed(owner, failure)));
+            runCallbacks(sends, () -> sends.forEach(send -> send.completeWithFailure(producerCallbacks, failure)));
         }
     }
 
@@ -184,7 +184,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
                     lastFlush.isDone() ? ended.completion() : CompletableFuture.allOf(lastFlush, ended.completion());
             all = lastFlush;
             skipLinger();
-            leaving = limiter.takeReady();
+            leaving = limiter.takeReadyRequests();
         } finally {
             lock.unlock();
         }
@@ -204,10 +204,10 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
             lock.unlock();
         }
         stopExpiryCheck.run();
-        fail(dropped, closedFailure());
+        fail(dropped, producerClosedFailure());
     }
 
-    protected static CallFailure closedFailure() {
+    protected static CallFailure producerClosedFailure() {
         return new CallFailure(CallFailure.Kind.CLOSED, 0, "the producer was closed before the message could be sent");
     }
 }

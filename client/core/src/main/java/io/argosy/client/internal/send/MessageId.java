@@ -3,10 +3,10 @@ package io.argosy.client.internal.send;
 import io.argosy.wire.batch.MessageIdFormatter;
 
 /** The components of a message ID, which {@link MessageIdFormatter} formats as text. */
-public record MessageId(long producer, int seconds, int counter) {
+public record MessageId(long producerId, int timestampSeconds, int counter) {
 
     @Override
     public String toString() {
-        return MessageIdFormatter.text(producer, seconds, counter);
+        return MessageIdFormatter.format(producerId, timestampSeconds, counter);
     }
 }

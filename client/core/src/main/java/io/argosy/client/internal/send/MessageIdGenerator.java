@@ -7,21 +7,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Generates the IDs of messages that are sent outside batches. The broker uses them to deduplicate retries. */
 public final class MessageIdGenerator {
 
-    private final long producer;
+    private final long producerId;
     private final AtomicInteger counter;
 
     /**
      * Creates a generator.
      *
-     * @param producer the prefix of the IDs, which no other generator may use
+     * @param producerId the prefix of the IDs, which no other generator may use
      * @param first the initial value of the counter
      */
-    public MessageIdGenerator(long producer, int first) {
-        this.producer = producer;
+    public MessageIdGenerator(long producerId, int first) {
+        this.producerId = producerId;
         this.counter = new AtomicInteger(first);
     }
 
     public MessageId next(Instant now) {
-        return new MessageId(producer, MessageIdFormatter.seconds(now.toEpochMilli()), counter.getAndIncrement());
+        return new MessageId(
+                producerId, MessageIdFormatter.toMessageIdSeconds(now.toEpochMilli()), counter.getAndIncrement());
     }
 }

@@ -30,7 +30,7 @@ public abstract class PendingSend {
         flushTracker.onSendStarted();
     }
 
-    protected abstract void failed(SenderToProducerCallbacks owner, ArgosyException failure);
+    protected abstract void completeWithFailure(SenderToProducerCallbacks owner, ArgosyException failure);
 
     /**
      * Returns the exception to report to the application. If an earlier attempt may have stored the message, a

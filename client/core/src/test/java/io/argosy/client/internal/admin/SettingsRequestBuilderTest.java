@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 
 final class SettingsRequestBuilderTest {
 
-    private static final long BEHIND_MILLIS = 10;
+    private static final long LAGGING_CLOCK_MILLIS = 10;
 
     @Test
-    void nextTopicChangeCarriesMissedSettingsDespiteClockSkew() {
+    void alterTopicRequestIncludesSettingsABrokerGroupMissedDespiteClockSkew() {
         TopicInfo old = TopicInfo.newBuilder()
                 .setRetentionMillis(1)
                 .setChangedMillis(100)
@@ -29,13 +29,13 @@ final class SettingsRequestBuilderTest {
                 .setPermission(TopicPermission.TOPIC_PERMISSION_READ)
                 .build();
 
-        assertThat(SettingsRequestBuilder.alterTopicRequest(change, old, List.of(old, newest), BEHIND_MILLIS)
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, old, List.of(old, newest), LAGGING_CLOCK_MILLIS)
                         .build())
                 .isEqualTo(change.toBuilder()
                         .setRetentionMillis(2)
                         .setChangedMillis(201)
                         .build());
-        assertThat(SettingsRequestBuilder.alterTopicRequest(change, newest, List.of(old, newest), BEHIND_MILLIS)
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, newest, List.of(old, newest), LAGGING_CLOCK_MILLIS)
                         .build())
                 .isEqualTo(change.toBuilder().setChangedMillis(201).build());
     }
@@ -55,7 +55,7 @@ final class SettingsRequestBuilderTest {
                 .build();
 
         assertThat(SettingsRequestBuilder.configureGroupRequest(
-                        change, Optional.empty(), List.of(newest), BEHIND_MILLIS))
+                        change, Optional.empty(), List.of(newest), LAGGING_CLOCK_MILLIS))
                 .isEqualTo(change.toBuilder()
                         .setCreate(true)
                         .setAttempts(5)

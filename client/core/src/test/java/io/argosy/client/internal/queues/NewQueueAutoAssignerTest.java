@@ -18,12 +18,12 @@ final class NewQueueAutoAssignerTest {
     private final QueueRef secondQueue = new QueueRef("t", "g", 1);
     private final List<QueueRef> requestedQueues = new ArrayList<>();
     private final Map<QueueRef, Long> startOffsets = new HashMap<>();
-    private CompletableFuture<Long> start = new CompletableFuture<>();
+    private CompletableFuture<Long> startOffsetFuture = new CompletableFuture<>();
 
     private final NewQueueAutoAssigner topic = new NewQueueAutoAssigner(
             queue -> {
                 requestedQueues.add(queue);
-                return start;
+                return startOffsetFuture;
             },
             startOffsets::put);
 
@@ -33,7 +33,7 @@ final class NewQueueAutoAssignerTest {
 
         topic.applyRoute(List.of(firstQueue, secondQueue));
         topic.applyRoute(List.of(firstQueue, secondQueue));
-        start.complete(7L);
+        startOffsetFuture.complete(7L);
 
         assertThat(requestedQueues).containsExactly(secondQueue);
         assertThat(startOffsets).containsExactly(Map.entry(secondQueue, 7L));
@@ -48,7 +48,7 @@ final class NewQueueAutoAssignerTest {
 
         topic.applyRoute(route, "g"::equals, ended::add);
         assertThat(ended).isEmpty();
-        start.complete(0L);
+        startOffsetFuture.complete(0L);
 
         assertThat(startOffsets).containsOnlyKeys(new QueueRef("t", "h", 0));
         assertThat(ended).containsExactly(firstQueue);
@@ -70,10 +70,10 @@ final class NewQueueAutoAssignerTest {
     @Test
     void unreadableQueueIsRetriedWithTheNextRoute() {
         topic.applyRoute(List.of(firstQueue));
-        start.completeExceptionally(new IllegalStateException("no leader"));
+        startOffsetFuture.completeExceptionally(new IllegalStateException("no leader"));
         assertThat(startOffsets).isEmpty();
 
-        start = CompletableFuture.completedFuture(0L);
+        startOffsetFuture = CompletableFuture.completedFuture(0L);
         topic.applyRoute(List.of(firstQueue));
 
         assertThat(startOffsets).containsOnlyKeys(firstQueue);

@@ -18,7 +18,7 @@ final class InFlightLimiterTest {
         }
 
         @Override
-        public boolean hasReady() {
+        public boolean hasReadyRequest() {
             return remainingRequests > 0;
         }
 
@@ -86,7 +86,7 @@ final class InFlightLimiterTest {
     }
 
     private static List<String> readyRequests(InFlightLimiter limiter) {
-        return limiter.takeReady().stream()
+        return limiter.takeReadyRequests().stream()
                 .map(request -> ((FakeRequest) request).sourceName())
                 .toList();
     }
