@@ -18,10 +18,7 @@ import java.util.regex.Pattern;
  */
 record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocketAddress> resolver) {
 
-    /**
-     * Matches loopback addresses by their text. Host names are not resolved for this check, because a name may resolve
-     * to loopback on this machine and to this machine's real address on other machines.
-     */
+    /** Matches by text, because a name may resolve to loopback here and to this machine's address elsewhere. */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
 
     List<SystemCheckResult> runAll() {

@@ -77,10 +77,7 @@ final class BackupWiring implements AutoCloseable {
         Archiver.deleteStaleSnapshots(environment);
     }
 
-    /**
-     * Opens the backup archive. Reads the encryption key file on every call, so that a newly elected leader picks up a
-     * new key without a restart.
-     */
+    /** Rereads the encryption key file on every call, so that a new leader picks up a new key without a restart. */
     private synchronized Archive open() throws IOException {
         if (store.isEmpty()) {
             String url = backup.url()

@@ -274,18 +274,12 @@ public final class Broker implements AutoCloseable {
         return opsAddress;
     }
 
-    /**
-     * Returns the Raft node. A program that embeds the broker can use it to bootstrap the Raft group and to read its
-     * status.
-     */
+    /** Returns the Raft node, with which an embedding program can bootstrap the Raft group and read its status. */
     public RaftNode node() {
         return replica.node;
     }
 
-    /**
-     * Returns whether this replica's broker group (its Raft group) was removed from the cluster, according to the log
-     * entries that this replica has applied.
-     */
+    /** Returns whether the applied log entries say that this broker group was removed from the cluster. */
     public boolean isRemoved() {
         return listenerWiring.removalNotice().isPresent();
     }
@@ -307,10 +301,7 @@ public final class Broker implements AutoCloseable {
                 replica.state.features().current());
     }
 
-    /**
-     * Returns whether this replica's broker group has been upgraded to the highest feature level that this version of
-     * the software supports.
-     */
+    /** Returns whether the broker group is at the highest feature level that this version supports. */
     public boolean hasAllFeatures() {
         return replica.state.features().current() == Feature.LEVEL_SUPPORTED;
     }

@@ -101,10 +101,7 @@ public record BrokerConfig(
         public static final Memory DEFAULT = new Memory(64L << 20, 32L << 20);
     }
 
-    /**
-     * Returns a default configuration for a broker that is embedded in another program. The broker listens on the
-     * addresses that {@code replicas} lists for {@code replica}.
-     */
+    /** Returns the defaults for an embedded broker, which listens on its addresses in {@code replicas}. */
     public static BrokerConfig local(
             int replica,
             SortedMap<Integer, ReplicaAddresses> replicas,
@@ -160,10 +157,7 @@ public record BrokerConfig(
         return with(group, replica, listen, tls, raft, other);
     }
 
-    /**
-     * Returns a copy in which this host has another replica ID, as after a disk replacement. Works only if the broker
-     * group is configured as a list of hosts.
-     */
+    /** Returns a copy with another replica ID, as after a disk replacement. Requires a configured host list. */
     BrokerConfig withReplica(int id) {
         return with(group, id, listen, tls, raft, backup);
     }
@@ -197,10 +191,7 @@ public record BrokerConfig(
                 newBackup);
     }
 
-    /**
-     * Returns the configured addresses of a replica. If the configuration lists hosts instead of replica IDs, these are
-     * the addresses of the host that the ID belongs to.
-     */
+    /** Returns the configured addresses of a replica or, with a host list, of the host that the ID belongs to. */
     public Optional<ReplicaAddresses> addressesOf(int replicaId) {
         return hosts.flatMap(list -> list.addressesAt(HostList.slotOf(replicaId)))
                 .or(() -> Optional.ofNullable(replicas.get(replicaId)));

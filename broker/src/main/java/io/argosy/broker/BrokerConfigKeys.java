@@ -384,10 +384,7 @@ final class BrokerConfigKeys {
         return conflicts;
     }
 
-    /**
-     * Returns a warning for each listen port that differs from the port advertised in {@code replicas}. That is valid
-     * with port forwarding, but usually a mistake.
-     */
+    /** Warns of listen ports that differ from {@code replicas}: valid with port forwarding, but usually wrong. */
     static List<String> warnings(ResolvedConfig config) {
         ReplicaAddresses advertised =
                 config.get(REPLICA).map(id -> config.get(REPLICAS).get(id)).orElse(null);
@@ -454,10 +451,7 @@ final class BrokerConfigKeys {
                 new RaftConfig.ScrubConfig(config.get(SCRUB_INTERVAL), config.get(SCRUB_RATE)));
     }
 
-    /**
-     * Returns the configured log segment size, capped at an eighth of the maximum log size. Space is freed by deleting
-     * whole segments, so a log of only one or two segments could not free any.
-     */
+    /** Caps the segment size at an eighth of the maximum log size, because only whole segments can be freed. */
     static long segmentBytes(long wanted, long logBytesMax) {
         return logBytesMax == 0 ? wanted : Math.min(wanted, Math.max(MIB, logBytesMax / 8));
     }

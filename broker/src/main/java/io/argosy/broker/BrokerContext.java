@@ -70,10 +70,7 @@ final class BrokerContext {
         this.fatalErrors = fatalErrors;
     }
 
-    /**
-     * Stops the replica after a fatal error. Ignores an error that only reports that the state store is closed, because
-     * the replica is then already stopping.
-     */
+    /** Stops the replica, unless the error only reports a closed state store: it is then already stopping. */
     void onFatalError(Throwable cause) {
         if (cause instanceof StoreClosedException) {
             log.debug("a task was cancelled by shutdown replica={}", self, cause);

@@ -37,9 +37,7 @@ final class BrokerDataDirectory {
     final StoreHolder storeHolder;
     final RocksStateStore state;
     final LogSizeLimit logLimit;
-    /**
-     * Describes the restore that created this data directory from a backup; empty if the directory was not restored.
-     */
+    /** Empty unless this directory was restored from a backup. */
     final Optional<RestoreInfo> restoreInfo;
 
     /**
@@ -112,10 +110,7 @@ final class BrokerDataDirectory {
         }
     }
 
-    /**
-     * Rejects a data directory that belongs to another replica. The stored Raft membership says which replica ID owns
-     * this directory, and that must be this process's ID.
-     */
+    /** Rejects a data directory that, according to its stored Raft membership, belongs to another replica. */
     private static void requireOwnStore(BrokerConfig config, HostList hosts, DiskReplicaStore store, Disk disk) {
         Optional<RaftMember> other = store.membership().stream()
                 .flatMap(group -> group.members().stream())
@@ -159,10 +154,7 @@ final class BrokerDataDirectory {
         }
     }
 
-    /**
-     * Returns whether a corrupt state store could be rebuilt. That requires the complete Raft log from index 1, a local
-     * snapshot, or another voter that can send a snapshot.
-     */
+    /** A rebuild needs the Raft log from index 1, a local snapshot, or another voter that can send a snapshot. */
     private static boolean canRebuildState(DiskReplicaStore store, ReplicaId self) {
         return store.log().firstIndex() == 1
                 || store.publishedSnapshot().isPresent()

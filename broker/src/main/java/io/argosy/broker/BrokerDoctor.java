@@ -25,10 +25,7 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
     /** The file system root of the local machine. */
     public static final Path ROOT = Path.of("/");
 
-    /**
-     * The parts of a command line that identify a running broker process, whether {@code argosy broker} or
-     * {@code cluster.sh} started it.
-     */
+    /** Command line parts that identify a broker started by {@code argosy broker} or {@code cluster.sh}. */
     private static final List<String> BROKER_COMMANDS =
             List.of("io.argosy.cli.ArgosyMain broker", BrokerMain.class.getName());
 
@@ -76,10 +73,7 @@ public record BrokerDoctor(Path fileSystemRoot, Map<String, String> environment)
         return findings;
     }
 
-    /**
-     * Runs the machine checks for the broker's {@code --check} option, omitting those that need a disk write or a DNS
-     * lookup. Returns one line per problem found.
-     */
+    /** Returns one line per problem for {@code --check}. Omits checks that need a disk write or a DNS lookup. */
     List<String> quickCheck(BrokerConfig config) {
         LinuxSystemInfo machine = LinuxSystemInfo.withRoot(fileSystemRoot);
         DiskChecks disk = new DiskChecks(machine, config.dataDir());

@@ -80,10 +80,7 @@ final class BrokerListenerWiring {
     private final LeaderWiring leader;
     private final BrokerConfig config;
     private final LeaderChangeCounter leaderChanges;
-    /**
-     * These components are created later in startup. Their futures are completed before the first request
-     * arrives.
-     */
+    /** These futures complete later in startup, before the first request arrives. */
     private final CompletableFuture<AdminListener> admin = new CompletableFuture<>();
 
     private final CompletableFuture<MessageSearchWiring> messages = new CompletableFuture<>();
@@ -294,10 +291,7 @@ final class BrokerListenerWiring {
         }
     }
 
-    /**
-     * Adds this replica's name server registration, clients, peers and disk status to a {@code DescribeReplica}
-     * response.
-     */
+    /** Adds this replica's name server registration, clients, peers and disk status. */
     private void addReplicaDetails(NameServerRegistrar registrar, DescribeReplicaResponse.Builder response) {
         BrokerContext context = replica.context;
         registrar
@@ -353,10 +347,7 @@ final class BrokerListenerWiring {
         }
     }
 
-    /**
-     * Returns a message that tells operators to stop this process if its broker group was removed from the cluster;
-     * otherwise returns empty.
-     */
+    /** Tells operators to stop this process if its broker group was removed from the cluster. */
     Optional<String> removalNotice() {
         return replica.state.topics().brokerGroupStage() == BrokerGroupStage.GONE
                 ? Optional.of("broker group " + config.group() + " was removed from the cluster: stop this process")
@@ -395,10 +386,7 @@ final class BrokerListenerWiring {
                 .toList();
     }
 
-    /**
-     * Returns whether routes may direct remoting clients to this replica. A drained replica leaves the routes, but not
-     * while it leads, because only the leader executes some requests of admin tools.
-     */
+    /** A drained replica stays in the routes while it leads, because some admin tool requests need the leader. */
     private boolean isInRemotingRoutes() {
         boolean drained =
                 raftServer.isDone() && !raftServer.join().remainingDrainTime().isZero();
@@ -426,10 +414,7 @@ final class BrokerListenerWiring {
                 .findFirst();
     }
 
-    /**
-     * Returns whether a follower lags so far behind the commit index that it is presumably still catching up and not
-     * serving clients. A follower that reports no applied index counts as caught up.
-     */
+    /** Returns whether a follower presumably lags too far to serve clients; false without an applied index. */
     private static boolean isFarBehind(RaftStatus.PeerStatus peer, RaftStatus status) {
         return peer.appliedIndex() > 0
                 && status.commitIndex() - peer.appliedIndex() > StartupCatchUpTracker.FOLLOWER_LAG_MAX;
@@ -440,9 +425,7 @@ final class BrokerListenerWiring {
         return voters - 1 > voters / 2;
     }
 
-    /**
-     * Returns the settings that the broker sends to the push consumers of a consumer group, including its retry policy.
-     */
+    /** Returns the settings for the consumer group's push consumers, including the retry policy. */
     static ClientSettingsPolicy settingsOf(ConsumerGroupSettings group) {
         ClientSettingsPolicy all = ClientSettingsPolicy.DEFAULT;
         return group.attempts().isEmpty() && group.retryDelays().isEmpty()

@@ -40,7 +40,6 @@ final class BrokerSupervisor implements AutoCloseable {
         return supervisor;
     }
 
-    /** Returns the broker that runs now. */
     synchronized Broker broker() {
         return broker;
     }

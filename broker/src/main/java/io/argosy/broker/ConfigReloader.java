@@ -53,10 +53,7 @@ final class ConfigReloader {
         return source.map(ConfigSource::startupConfig);
     }
 
-    /**
-     * Reloads the configuration. Synchronized so that concurrent reloads cannot leave the Raft node and the retention
-     * logic with different values of {@code raft.maxBytes}.
-     */
+    /** Synchronized so that the Raft node and retention cannot end up with different {@code raft.maxBytes}. */
     synchronized ReloadResponse reload(boolean mayDelete) {
         if (source.isEmpty()) {
             return rejection("this broker is embedded in another program, such as 'argosy dev', and has no"
@@ -92,18 +89,12 @@ final class ConfigReloader {
         return response.build();
     }
 
-    /**
-     * Returns whether a new maximum log size can be applied without a restart. It cannot if it requires smaller log
-     * segments, because the segment size is fixed at startup.
-     */
+    /** A maximum log size that requires smaller segments needs a restart, because their size is set at startup. */
     private boolean fitsSegmentSize(long maxBytes) {
         return BrokerConfigKeys.segmentBytes(segmentBytes, maxBytes) == segmentBytes;
     }
 
-    /**
-     * Returns a warning if changing the maximum log size to {@code maxBytes} would delete messages that the current
-     * maximum retains.
-     */
+    /** Returns a warning if the new maximum log size would delete messages that the current one retains. */
     private Optional<String> dataLossWarning(long maxBytes) {
         RaftStatus status = raft.status();
         long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareSegmentBytes());

@@ -102,10 +102,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
         }
     }
 
-    /**
-     * Loads all credential files as the broker does at startup, and returns a problem if that fails. This covers the
-     * files that have no check of their own, such as the CA for user certificates.
-     */
+    /** Loads all credential files as at startup, to cover those without their own check, such as the user CA. */
     private Optional<SystemCheckResult> startupLoadFailure() {
         try {
             var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);

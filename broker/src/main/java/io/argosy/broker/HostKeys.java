@@ -37,16 +37,10 @@ import java.util.stream.Stream;
  */
 final class HostKeys {
 
-    /**
-     * A placeholder in the setting {@code advertisedClientAddress}. Each host replaces it with its own position in the
-     * configured host list.
-     */
+    /** Each host replaces this with its own slot in {@code advertisedClientAddress}. */
     private static final String SLOT_PLACEHOLDER = "{slot}";
 
-    /**
-     * The type of an address setting whose host or port may contain {@code {slot}}, the placeholder for a host's
-     * position in the configured host list.
-     */
+    /** An address whose host or port may contain {@code {slot}}. */
     static final ConfigValueType<String> ADDRESS_PATTERN = new ConfigValueType<>(
             "address",
             "host:port",
@@ -87,10 +81,7 @@ final class HostKeys {
         }
     }
 
-    /**
-     * Returns an error for each configuration key that is missing or not allowed. Which keys are allowed depends on
-     * whether the configuration lists {@code hosts} or explicit replica IDs.
-     */
+    /** Returns an error per missing or disallowed key, which depends on whether {@code hosts} is configured. */
     static List<String> conflicts(ResolvedConfig config) {
         List<String> conflicts = new ArrayList<>();
         if (!config.get(HOSTS).isEmpty()) {
@@ -169,10 +160,7 @@ final class HostKeys {
         return HostPort.parse(pattern.replace(SLOT_PLACEHOLDER, Integer.toString(slot)));
     }
 
-    /**
-     * Returns the addresses on which this broker listens. If its entry in the configured host list has the form
-     * {@code host:port}, the default ports are that port and the next three.
-     */
+    /** If this broker's host entry is {@code host:port}, the default ports are that port and the next three. */
     static BrokerConfig.Listen listenAddresses(ResolvedConfig config, Optional<HostList> hosts) {
         OptionalInt own = hosts.map(
                         list -> config.get(HOSTS).get(list.ownSlot() - 1).clientPort())
@@ -189,10 +177,7 @@ final class HostKeys {
         return ownClientPort.isPresent() && config.isDefault(key) ? ownClientPort.getAsInt() + offset : config.get(key);
     }
 
-    /**
-     * Returns a warning for each port that other brokers must connect to, but that is still bound to the default
-     * loopback address.
-     */
+    /** Warns of each port that other brokers need but that is still bound to the default loopback address. */
     static List<String> warnings(ResolvedConfig config) {
         boolean remote = config.get(HOSTS).stream()
                 .anyMatch(entry -> !AdvertisedListenerCheck.isLoopback(new HostPort(entry.host(), 0)));

@@ -23,10 +23,7 @@ final class LeaderChangeCounter {
         this.nanoClock = nanoClock;
     }
 
-    /**
-     * Records a role change. The first leader that this process sees does not count, but a re-election of the same
-     * leader does.
-     */
+    /** The first leader that this process sees does not count, but a re-election of the same leader does. */
     synchronized void onRoleChange(RoleChange change) {
         if (change.leader().isEmpty() || (change.leader().equals(leader) && change.term() == leaderTerm)) {
             return;

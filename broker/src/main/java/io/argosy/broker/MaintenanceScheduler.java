@@ -25,10 +25,7 @@ final class MaintenanceScheduler implements AutoCloseable {
 
     static final long FLUSH_BYTES = 256L << 20;
     static final long FLUSH_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
-    /**
-     * The interval between attempts to flush the state store while the disk is full. A successful flush shows that
-     * space is available again.
-     */
+    /** How often to retry flushing the state store on a full disk. Success shows that there is space again. */
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long CHECK_INTERVAL_MILLIS = 500;

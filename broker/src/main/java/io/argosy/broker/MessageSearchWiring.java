@@ -68,10 +68,7 @@ final class MessageSearchWiring implements AdminDependencies.MessageLookup {
         return explainer.history(id, group);
     }
 
-    /**
-     * Rejects a message search if this replica is a follower that is still copying older log entries from a peer. The
-     * caller then tries another replica.
-     */
+    /** Rejects a search on a backfilling follower, so that the caller tries another replica. */
     private void rejectIfBackfillingLog() {
         RaftStatus status = node.status();
         if (status.backfilling() && !status.isLeader()) {

@@ -82,10 +82,7 @@ final class RegistrationWiring {
         return all;
     }
 
-    /**
-     * Starts registering this replica with the name servers, and subscribes to the changes that must be reported to
-     * them, such as a new leader.
-     */
+    /** Starts registering with the name servers and reporting changes to them, such as a new leader. */
     void start() {
         leader.leadership().onChange(registrar::onRaftStateChanged);
         listenerWiring.catchUpTracker.whenCaughtUp(registrar::onRaftStateChanged);

@@ -40,10 +40,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
 
     private static final int THREADS = 2;
 
-    /**
-     * The pseudo-caller for message searches that the broker makes on its own behalf. Searches are queued by caller
-     * name, so this name is chosen not to match any real user or host.
-     */
+    /** The caller of the broker's own searches. Searches queue by name, so it matches no real user or host. */
     private static final Searcher INTERNAL_SEARCHER = new Searcher("", "this broker");
 
     /** The maximum number of queued searches per caller. */
@@ -241,10 +238,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
         }
     }
 
-    /**
-     * Returns an executor that runs other blocking lookups for RocketMQ remoting clients on the message search threads.
-     * It rejects tasks while its queue is full.
-     */
+    /** Runs blocking lookups for remoting clients on the search threads. Rejects tasks while its queue is full. */
     Executor lookupExecutor() {
         return task -> searchExecutor.executeFor(INTERNAL_SEARCHER.queue, task);
     }

@@ -62,10 +62,7 @@ final class ReplicaAddressBook {
                 .or(() -> member.flatMap(m -> serviceAddress(m, ADMIN_SERVICE)));
     }
 
-    /**
-     * Returns the configured addresses of a Raft member. Returns empty if the configuration is outdated, because the
-     * member has replaced an earlier replica and runs on a different machine.
-     */
+    /** Empty if the configuration is outdated: the member replaced a replica and runs on a different machine. */
     private Optional<ReplicaAddresses> configuredAddresses(RaftMember member) {
         int id = member.id().value();
         return config.addressesOf(id)
@@ -73,10 +70,7 @@ final class ReplicaAddressBook {
                         || found.peer().toString().equals(member.peerAddress()));
     }
 
-    /**
-     * Returns the replica addresses to advertise to clients, tools and name servers. Lists the members of the Raft
-     * group, or, before the group is bootstrapped, the configured replicas by ascending ID.
-     */
+    /** Lists the Raft members or, before bootstrap, the configured replicas by ascending ID. */
     List<ReplicaAddress> advertisedAddresses(RaftStatus now) {
         return now.membership()
                 .map(membership -> membership.members().stream()

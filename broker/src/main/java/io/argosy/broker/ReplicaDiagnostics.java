@@ -57,10 +57,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     private static final int CRASH_DUMP_DIRECTORIES_MAX = 16;
     private static final int KEY_FILE_BYTES_MAX = 64 << 10;
 
-    /**
-     * After a fatal error, a replica dumps its state into a directory whose name matches this pattern. Only the files
-     * listed below are collected from that directory, and not heap dumps, for example.
-     */
+    /** Holds the dump after a fatal error. Only the files listed below are collected, so no heap dumps. */
     private static final Pattern CRASH_DUMP_DIRECTORY = Pattern.compile("\\d{8}-\\d{6}-\\d{3}");
 
     private static final List<String> CRASH_DUMP_FILES = List.of("what.txt", "state.txt", "config.txt", "inputs.txt");
@@ -129,10 +126,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
         return text.toString();
     }
 
-    /**
-     * Returns the latest audit events, newest first. Failed logins are left out, because someone may have typed a
-     * secret as the user name.
-     */
+    /** Newest first. Omits failed logins, because someone may have typed a secret as the user name. */
     private String recentAuditEvents() throws InvalidProtocolBufferException {
         StringBuilder text = new StringBuilder();
         for (AuditEvent event : replica.state.auditLog().newestEvents(0, 0, AUDIT_EVENTS_MAX)) {

@@ -19,10 +19,7 @@ record ReplicaReadiness(
         Supplier<Optional<String>> rejectionReason,
         StartupCatchUpTracker catchUpTracker) {
 
-    /**
-     * Returns a warning if this replica's disk is full. A full disk does not fail the readiness check, because the
-     * replica still serves consumers and can forward sends to a replica that has space.
-     */
+    /** A full disk does not fail readiness, because the replica still serves consumers and can forward sends. */
     Optional<String> diskFullWarning() {
         return status.get().diskFull()
                 ? Optional.of("disk full, or the log has reached raft.maxBytes: this replica rejects new messages. Free"
@@ -31,7 +28,6 @@ record ReplicaReadiness(
                 : Optional.empty();
     }
 
-    /** Returns why the replica is not ready, or empty if it is ready. */
     Optional<String> notReadyReason() {
         RaftStatus now = status.get();
         if (now.failure().isPresent()) {

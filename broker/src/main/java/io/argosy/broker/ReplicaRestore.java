@@ -142,10 +142,7 @@ public final class ReplicaRestore implements AutoCloseable {
         lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), metrics, readiness));
     }
 
-    /**
-     * Registers the metric that shows how far a standby replica lags behind the backup that it replays. Ordinary
-     * brokers report 0, so that the metric does not disappear when the standby becomes the primary.
-     */
+    /** Registers a standby's lag behind its backup. Other brokers report 0, so the metric survives a promotion. */
     static void registerLagMetric(ServerMetrics metrics, DoubleSupplier seconds) {
         metrics.registerGauge(
                 "argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);

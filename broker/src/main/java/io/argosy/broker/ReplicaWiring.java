@@ -64,10 +64,7 @@ final class ReplicaWiring {
     final LateBoundRaftNodeProxy node;
     final MessageLog messageLog;
     final BrokerGroupRouteCache otherGroupRoutes;
-    /**
-     * Checks the permissions of clients. Like {@code namespaces} and {@code quotas} below, it is updated whenever the
-     * replicated cluster settings change.
-     */
+    /** Follows the replicated cluster settings, as do {@code namespaces} and {@code quotas}. */
     final ClientAuthorizer authorizer;
 
     final ClientNamespaces namespaces = new ClientNamespaces();
@@ -144,10 +141,7 @@ final class ReplicaWiring {
         return new CreationQuotas(authorizer, quotas, state.topics(), state.consumerGroups(), context.nanoClock);
     }
 
-    /**
-     * Creates the components that serve requests while this replica is the Raft leader. Call this before {@link #run}
-     * starts the Raft node, because those components must see every applied log entry.
-     */
+    /** Must be called before {@link #run}, because the leader's components must see every applied entry. */
     LeaderWiring createLeaderWiring(ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         BackupWiring backup = lifecycle.add(

@@ -26,22 +26,13 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
      */
     private static final long LEADER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /**
-     * A starting replica that is at most this many log entries behind the leader still serves clients. It will catch up
-     * so soon that redirecting them to another replica is not worthwhile.
-     */
+    /** A starting replica within this lag serves clients, because it catches up too soon to redirect them. */
     private static final long LAG_ENTRIES_MAX = 1_000;
 
-    /**
-     * The lag, in log entries, above which the leader considers a follower to be still catching up. The value is
-     * generous because a busy follower always lags slightly.
-     */
+    /** The lag in entries above which a follower is still catching up. Generous, as a busy follower always lags. */
     static final long FOLLOWER_LAG_MAX = 20_000;
 
-    /**
-     * If a replica applies everything up to the leader's commit index within this time, it counts as caught up. It then
-     * lacks only the few entries that were written during that time.
-     */
+    /** A replica that reaches the leader's commit index within this time lacks so little that it is caught up. */
     private static final long FINAL_ROUND_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     /**
@@ -93,10 +84,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
         return !isCaughtUp() && entriesBehind(status.get()) > LAG_ENTRIES_MAX;
     }
 
-    /**
-     * Returns whether this replica should register with the name servers. It should once it has caught up, or once its
-     * Raft group has had no leader for several seconds.
-     */
+    /** True once the replica has caught up, or its Raft group has had no leader for several seconds. */
     boolean shouldRegister() {
         return isCaughtUp() || isLeaderless();
     }

@@ -15,10 +15,7 @@ public interface BatchReader {
 
     Session openSession();
 
-    /**
-     * Returns the consumer group that the calling client declared when it connected; empty if this replica has no such
-     * record.
-     */
+    /** Returns the consumer group that the client declared when it connected, if this replica knows it. */
     Optional<String> groupOf(Caller caller);
 
     /** Returns whether an operator has paused the consumer group. */

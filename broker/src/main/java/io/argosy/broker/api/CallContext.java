@@ -22,10 +22,7 @@ public record CallContext(
         long waitedNanos)
         implements Caller {
 
-    /**
-     * Returns whether this request and {@code other} come from the same caller. Compares all fields except the deadline
-     * and the time already waited.
-     */
+    /** Compares all fields except the deadline and the time already waited. */
     public boolean hasSameCaller(CallContext other) {
         return clientId.equals(other.clientId)
                 && identity.equals(other.identity)

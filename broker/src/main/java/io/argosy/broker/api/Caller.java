@@ -15,18 +15,12 @@ public interface Caller {
     /** Returns the user that the client authenticated as. */
     AuthenticationResult identity();
 
-    /**
-     * Returns a key that identifies the client uniquely. The client ID alone is not enough, because clients of
-     * different users may report the same ID.
-     */
+    /** Returns a unique key for the client. Clients of different users may report the same client ID. */
     default String uniqueClientKey() {
         return ClientKey.of(identity(), clientId());
     }
 
-    /**
-     * Converts a topic's full name, which includes the namespace prefix, to the name by which this client knows the
-     * topic.
-     */
+    /** Converts a topic's full name, with its namespace prefix, to the name that this client uses. */
     default String clientVisibleTopicName(String topic) {
         return topic;
     }

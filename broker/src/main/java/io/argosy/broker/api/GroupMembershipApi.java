@@ -45,10 +45,7 @@ public interface GroupMembershipApi {
             Duration waitMax,
             String resubscribedConnectionId) {
 
-        /**
-         * Returns a request that only reads the consumer group's current members. It completes immediately and does not
-         * add the caller to the group.
-         */
+        /** Returns a request that reads the current members immediately, without joining the consumer group. */
         public static WatchRequest lookup(String group, List<String> topics, String changedConnection) {
             ConsumerMode none = ConsumerMode.getDefaultInstance();
             return new WatchRequest(

@@ -15,10 +15,7 @@ public interface PendingRequest {
     /** Ends a request that had no effect because this replica is not the leader. It can be retried at the leader. */
     void notLeader();
 
-    /**
-     * Ends a request whose outcome is unknown because this replica lost its leadership while processing it. The request
-     * can be retried unchanged, because the next leader deduplicates it.
-     */
+    /** Ends a request after a loss of leadership. It can be retried unchanged: the next leader deduplicates it. */
     default void outcomeUnknown() {
         notLeader();
     }

@@ -10,10 +10,7 @@ import java.util.Optional;
  */
 public interface PullByOffsetApi {
 
-    /**
-     * Reads the messages that match the request's filter, starting at the request's offset. Waits (long-polls) if there
-     * is no such message yet.
-     */
+    /** Reads matching messages from the request's offset, and long-polls if there are none yet. */
     void pull(CallContext context, PullRequest request, Completion<PullResult> completion);
 
     /** The kind of client that pulls. */

@@ -12,19 +12,13 @@ import java.util.List;
  */
 public interface ReceiveAndAckApi {
 
-    /**
-     * Receives at least one message and leases it to the caller, which hides it from the rest of the consumer group.
-     * Fails with {@code MESSAGE_NOT_FOUND} if no message becomes available in time.
-     */
+    /** Leases at least one message, or fails with {@code MESSAGE_NOT_FOUND} if none becomes available in time. */
     void receive(CallContext context, ReceiveRequest request, Completion<List<DeliveredMessage>> completion);
 
     /** Acknowledges messages. The result has the list positions of the receipt handles that were invalid. */
     void ack(CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
 
-    /**
-     * Extends the leases of received messages, so that they are not redelivered while the consumer is still processing
-     * them. The result has the list positions of the receipt handles whose lease has already ended.
-     */
+    /** Extends leases. The result has the list positions of the receipt handles whose lease has already ended. */
     void renewLeases(
             CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
 
@@ -34,10 +28,7 @@ public interface ReceiveAndAckApi {
      */
     void changeInvisibleDuration(CallContext context, VisibilityChange change, Completion<String> completion);
 
-    /**
-     * Moves a received message to the consumer group's dead-letter queue. The request succeeds even if the consumer's
-     * lease on the message has already ended.
-     */
+    /** Moves a received message to the consumer group's dead-letter queue, even if its lease has ended. */
     void deadLetter(CallContext context, GroupTopic source, String receiptHandle, Completion<EmptyResult> completion);
 
     /** A topic and the consumer group that consumes it. */

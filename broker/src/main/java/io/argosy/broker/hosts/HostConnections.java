@@ -27,10 +27,7 @@ final class HostConnections {
         return channels.call(address.unresolved(), method, request, timeout);
     }
 
-    /**
-     * Returns a short description of why a request failed. Repeated failures with the same cause get the same text, so
-     * that the caller can avoid logging them again.
-     */
+    /** The same cause always yields the same text, so that the caller can avoid logging it again. */
     static String describeFailure(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof UnknownHostException) {

@@ -19,10 +19,7 @@ import java.util.stream.Collectors;
  */
 public record HostEntry(String host, OptionalInt clientPort) {
 
-    /**
-     * If a host is configured as {@code HOST:PORT}, that port is its client port. Adding these offsets gives its peer,
-     * admin and metrics ports.
-     */
+    /** The offsets of the peer, admin and metrics ports from the client port given in {@code HOST:PORT}. */
     public static final int PEER_PORT_OFFSET = 1;
 
     public static final int ADMIN_PORT_OFFSET = 2;

@@ -25,10 +25,7 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     /** The amount by which a host's replica ID grows each time that its data directory is replaced. */
     static final int REPLICA_ID_STEP = 10;
 
-    /**
-     * The length of the period in which hosts without data may bootstrap their Raft group automatically. The period
-     * starts at the time given by the setting {@code bootstrap.at}.
-     */
+    /** How long after {@code bootstrap.at} hosts without data may bootstrap their Raft group automatically. */
     public static final Duration BOOTSTRAP_PERIOD = Duration.ofHours(1);
 
     /**
@@ -44,10 +41,7 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
         }
     }
 
-    /**
-     * Returns the position in the host list (the slot) of the host that uses this replica ID, or 0 if no host can use
-     * it.
-     */
+    /** Returns the slot of the host that uses this replica ID, or 0 if no host can use it. */
     public static int slotOf(int replicaId) {
         return replicaId % REPLICA_ID_STEP;
     }
@@ -57,10 +51,6 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
         return slot >= 1 && slot <= addresses.size() ? Optional.of(addresses.get(slot - 1)) : Optional.empty();
     }
 
-    /**
-     * Returns whether the given time is in the period, set by {@code bootstrap.at}, in which the hosts may bootstrap
-     * their Raft group automatically.
-     */
     boolean isBootstrapPeriod(Instant now) {
         return bootstrapAt
                 .filter(at -> !now.isBefore(at.minus(CLOCK_SKEW_MAX)) && now.isBefore(at.plus(BOOTSTRAP_PERIOD)))
@@ -71,10 +61,7 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
         return addresses.get(ownSlot - 1);
     }
 
-    /**
-     * Returns the addresses of all hosts by replica ID. This process gets the given ID. Every other host gets its
-     * initial ID, which is its position in the list.
-     */
+    /** Returns all hosts' addresses by replica ID: {@code ownId} for this process, and the slot for the others. */
     public SortedMap<Integer, ReplicaAddresses> replicas(int ownId) {
         if (slotOf(ownId) != ownSlot) {
             throw new IllegalArgumentException("replica ID " + ownId + " does not belong to slot " + ownSlot);

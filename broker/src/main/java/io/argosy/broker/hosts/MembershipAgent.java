@@ -65,7 +65,6 @@ public final class MembershipAgent implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CompletableFuture<Void> idChanged = new CompletableFuture<>();
 
-    /** The most recent reason why this replica is not yet a voter of its Raft group. */
     private volatile Optional<String> notVoterReason;
 
     private volatile boolean wasReady;

@@ -36,10 +36,7 @@ record MembershipPlanner(
         History history,
         Instant now) {
 
-    /**
-     * Only the host at this position in the configured host list bootstraps the Raft group, so that several hosts do
-     * not try at once.
-     */
+    /** Only this slot bootstraps the Raft group, so that several hosts do not try at once. */
     private static final int BOOTSTRAPPING_SLOT = 1;
 
     /**

@@ -83,9 +83,7 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
                 .toList();
     }
 
-    /**
-     * Returns whether two host names are equal, or one is the short form of the other, such as "a" for "a.example.com".
-     */
+    /** A short name matches its full form, such as "a" and "a.example.com". */
     private static boolean isSameName(String one, String other) {
         String a = one.toLowerCase(Locale.ROOT);
         String b = other.toLowerCase(Locale.ROOT);
@@ -96,10 +94,7 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
         return !IP_ADDRESS.matcher(name).matches() && label.indexOf('.') < 0 && name.startsWith(label + ".");
     }
 
-    /**
-     * Returns this machine's host name. Asks the kernel first, because {@link InetAddress#getLocalHost} fails if the
-     * name does not resolve.
-     */
+    /** Asks the kernel first, because {@link InetAddress#getLocalHost} fails if the name does not resolve. */
     private static Optional<String> systemHostName() {
         try {
             return Optional.of(

@@ -94,10 +94,7 @@ record ReplicaReport(String groupName, int id, UUID storeId, Optional<GroupView>
                         .toList());
     }
 
-    /**
-     * Returns why a host's status response is unusable, for example because the host is being restored from a backup.
-     * Returns empty if {@link #of(DescribeReplicaResponse)} can convert the response.
-     */
+    /** Returns why {@link #of(DescribeReplicaResponse)} cannot use the response, such as a running restore. */
     static Optional<String> problemOf(DescribeReplicaResponse response) {
         if (!response.getStoreUuid().isEmpty()) {
             return Optional.empty();

@@ -35,10 +35,7 @@ final class ConsumeModeTracker {
     // Guarded by this.
     private Term term = new Term(0, 0);
 
-    /**
-     * The consumer groups for which the replicated state may say "has connected consumers". They are checked
-     * periodically, so that this mark is removed once their consumers are gone.
-     */
+    /** Consumer groups that may be recorded as connected. Polled to clear that mark once their consumers leave. */
     private final Set<String> watchedGroups = new HashSet<>();
 
     ConsumeModeTracker(
@@ -48,10 +45,7 @@ final class ConsumeModeTracker {
         this.nanoClock = nanoClock;
     }
 
-    /**
-     * Returns whether the consumer group's most recent consumer used broadcast mode (every consumer gets every
-     * message), even if that consumer has stopped.
-     */
+    /** Returns whether the consumer group's latest consumer used broadcast mode, even if it has stopped. */
     boolean isBroadcast(String group) {
         return replicator.get(broadcastKey(group)) != 0;
     }
@@ -60,19 +54,13 @@ final class ConsumeModeTracker {
         replicator.put(user, broadcastKey(group), broadcasts ? 1 : 0);
     }
 
-    /**
-     * Deletes what is recorded about the consumer group: whether it uses broadcast mode, and whether it has connected
-     * consumers.
-     */
+    /** Deletes the consumer group's broadcast and connected marks. */
     void removeGroup(String group) {
         replicator.remove(broadcastKey(group));
         replicator.remove(connectedKey(group));
     }
 
-    /**
-     * Records in the replicated state that the consumer group has a connected consumer that reads by offset (a pull
-     * consumer or a RocketMQ remoting consumer).
-     */
+    /** Replicates that the consumer group has a connected pull or remoting consumer. */
     void onConnected(String user, String group) {
         long number = term().number;
         watch(group);
@@ -122,10 +110,7 @@ final class ConsumeModeTracker {
         return since == 0 || since == now.number || left.isNegative() ? Optional.empty() : Optional.of(left);
     }
 
-    /**
-     * Returns the current Raft term with its start time. The start time is that of the first call in the term, so it is
-     * never earlier than the moment at which this replica became the leader.
-     */
+    /** The start time is that of the first call in the Raft term, so it never precedes this replica's election. */
     private synchronized Term term() {
         long number = replicator.term();
         if (number != term.number) {

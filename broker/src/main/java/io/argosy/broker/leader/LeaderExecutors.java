@@ -10,9 +10,7 @@ import java.util.concurrent.Executor;
  */
 public interface LeaderExecutors {
 
-    /**
-     * Creates a single-threaded event loop, whose tasks can share state without locks. The caller must start the loop.
-     */
+    /** Creates a single-threaded event loop, which the caller must start. */
     EventLoop newEventLoop(String name);
 
     /** Creates a single-threaded scheduler for delayed tasks. */

@@ -30,7 +30,6 @@ public final class NoEffectCommandExplainer {
 
     private static final int CLIENTS_MAX = 50_000;
 
-    /** The maximum number of client IDs listed in one error message. */
     private static final int LISTED_CLIENTS_MAX = 3;
 
     /**
@@ -56,10 +55,7 @@ public final class NoEffectCommandExplainer {
     private final ConsumerGroupTable groupTable;
     private final ConsumeModeTracker consumeModes;
 
-    /**
-     * The type (push, pull or broadcast) of each RocketMQ remoting consumer, keyed by user, consumer group and client
-     * ID.
-     */
+    /** The type (push, pull or broadcast) of each remoting consumer, by user, consumer group and client ID. */
     private final PerUserLruCache<Admission> consumerKinds = new PerUserLruCache<>(CLIENTS_MAX);
 
     private final AtomicLong admissionCounter = new AtomicLong();
@@ -84,10 +80,7 @@ public final class NoEffectCommandExplainer {
         consumeModes.onConnected(user, group);
     }
 
-    /**
-     * Updates the replicated records of which consumer groups broadcast or have connected consumers, based on the
-     * clients that are connected now.
-     */
+    /** Replicates which consumer groups broadcast or have consumers, based on the clients connected now. */
     void replicateConsumeModes() {
         Set<String> remotingGroups = remoting.names();
         Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER));
@@ -109,10 +102,7 @@ public final class NoEffectCommandExplainer {
         return consumeModes.isBroadcast(group);
     }
 
-    /**
-     * Discards the records of a deleted consumer group, because a new group of the same name may have other consumer
-     * types.
-     */
+    /** Discards the consumer group's records, because a new group of that name may have other consumer types. */
     public void onGroupDeleted(String group) {
         consumeModes.removeGroup(group);
     }
@@ -126,10 +116,7 @@ public final class NoEffectCommandExplainer {
                 && clients.clientsOf(group).isEmpty();
     }
 
-    /**
-     * Returns a "try again later" message for the operator if the consumer group's consumers may still be reconnecting
-     * after a leader change. Otherwise returns empty.
-     */
+    /** Returns a "try again later" message if consumers may still be reconnecting after a leader change. */
     public Optional<String> failoverProblem(String group) {
         return consumeModes
                 .reconnectTimeLeft(group)
@@ -138,10 +125,7 @@ public final class NoEffectCommandExplainer {
                         + " seconds");
     }
 
-    /**
-     * Returns why an operator's offset reset would have no effect on the consumer group's consumers, or empty if the
-     * reset would work.
-     */
+    /** Returns why an offset reset would not affect the consumer group, or empty if it would work. */
     public Optional<String> seekProblem(String group, TopicView topic) {
         Set<String> connected = connectedConsumers(group, topic, groupTable.hasProgress(group, topic.topicId()));
         if (isBroadcast(group, connected)) {
@@ -160,10 +144,7 @@ public final class NoEffectCommandExplainer {
                         + " minutes");
     }
 
-    /**
-     * Checks an operator's request to move a message to the dead-letter queue. Returns an explanation if the consumer
-     * group would receive the message anyway, or empty if the move would work.
-     */
+    /** Returns why the consumer group would receive a manually dead-lettered message anyway, if it would. */
     public Optional<String> deadLetterProblem(String group, TopicView topic, int queueId, long offset) {
         Set<String> connected = connectedConsumers(group, topic, false);
         if (isBroadcast(group, connected)) {
@@ -177,10 +158,7 @@ public final class NoEffectCommandExplainer {
                 + group + ' ' + topic.name() + " --queue " + queueId + " --to-offset " + (offset + 1) + "'");
     }
 
-    /**
-     * Returns why the consumer group's consumers would ignore a start position that an operator sets with
-     * {@code --from}, or empty if they would use it.
-     */
+    /** Returns why the consumers would ignore a start position set with {@code --from}, if they would. */
     public Optional<String> startPositionProblem(String group) {
         return consumeModes.isBroadcast(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
@@ -226,10 +204,7 @@ public final class NoEffectCommandExplainer {
                 .orElse(Kind.PUSH);
     }
 
-    /**
-     * Returns whether the consumer group tracks its progress in this queue by committing offsets, rather than by
-     * acknowledging individual messages.
-     */
+    /** Returns whether the consumer group commits offsets in this queue instead of acknowledging messages. */
     private boolean commitsOffsets(String group, TopicView topic, int queueId) {
         Map<Integer, QueueProgress> queues = groupTable.copyProgress(group, topic.topicId());
         QueueProgress queue = queues.get(queueId);

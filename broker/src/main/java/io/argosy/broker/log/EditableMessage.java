@@ -50,10 +50,7 @@ public final class EditableMessage {
         return message.getTopic().getName();
     }
 
-    /**
-     * Returns how long the producer of a transactional message asks the broker to wait before the first transaction
-     * status check.
-     */
+    /** Returns the delay that the producer requests before the first transaction status check. */
     public Optional<Duration> transactionRecoveryDuration() {
         SystemProperties system = message.getSystemProperties();
         return system.hasOrphanedTransactionRecoveryDuration()
@@ -98,10 +95,7 @@ public final class EditableMessage {
         message.getSystemPropertiesBuilder().setDeadLetterQueue(origin);
     }
 
-    /**
-     * Prepares a dead-letter message for redelivery: addresses it to the given topic, and resets the retry count that
-     * remoting consumers see.
-     */
+    /** Addresses a dead-letter message to the topic, and resets the retry count that remoting consumers see. */
     public void markRedriven(String topic) {
         message = RemotingMessageProperties.resetRetryCount(message.build()).toBuilder();
         message.getTopicBuilder().setName(topic);

@@ -45,10 +45,7 @@ public final class MessageLog {
         return raftLog.get().firstIndex();
     }
 
-    /**
-     * Returns the index up to which the log must be trimmed to free {@code bytes} on the local disk, accurate to one
-     * segment file. Does not block.
-     */
+    /** Returns the trim index that frees {@code bytes} locally, accurate to one segment. Does not block. */
     public long trimIndexToFree(long bytes) {
         return raftLog.get().trimIndexToFreeBytes(bytes);
     }

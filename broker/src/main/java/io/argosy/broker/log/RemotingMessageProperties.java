@@ -21,10 +21,7 @@ public final class RemotingMessageProperties {
 
     private RemotingMessageProperties() {}
 
-    /**
-     * Returns the message's attributes that exist only in RocketMQ's older TCP protocol (remoting), or an empty
-     * instance if it has none.
-     */
+    /** Returns the message's remoting-only attributes, or an empty instance if it has none. */
     public static ClassicPart of(Message message) {
         List<ByteString> parts =
                 message.getUnknownFields().getField(FIELD_NUMBER).getLengthDelimitedList();

@@ -67,17 +67,11 @@ public final class BrokerMetrics implements ProtocolMetrics {
         Duration.ofMillis(2500)
     };
 
-    /**
-     * Error codes that indicate a broker problem, not a client mistake. Their counters are registered at 0, so that the
-     * first error shows as an increase.
-     */
+    /** Errors that are the broker's fault. Their counters start at 0, so that the first shows as an increase. */
     private static final List<Code> BROKER_ERRORS =
             List.of(Code.TOO_MANY_REQUESTS, Code.HA_NOT_AVAILABLE, Code.INTERNAL_ERROR);
 
-    /**
-     * The names of the gauges whose values the admin API adds to its description of a replica. Alert rules use these
-     * values, and no other field of the description has them.
-     */
+    /** The gauges that the admin API adds to a replica's description, as no other field gives them to alerts. */
     private static final Set<String> ALERT_GAUGES = Set.of(
             "argosy.client.connections",
             "argosy.client.connections.max",
@@ -323,9 +317,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
         return () -> space.refresh(reporter, topics);
     }
 
-    /**
-     * Registers the per-consumer-group metrics, and returns a task that refreshes them and must run before each scrape.
-     */
+    /** Registers the per-consumer-group metrics, and returns a refresh task that must run before each scrape. */
     public Runnable registerConsumerGroups(ConsumerGroupMetrics.Sources sources) {
         return new ConsumerGroupMetrics(registry, sources)::update;
     }

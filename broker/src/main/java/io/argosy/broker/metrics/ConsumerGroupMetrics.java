@@ -204,10 +204,7 @@ public final class ConsumerGroupMetrics {
         return Tags.of("group", group, "topic", topic);
     }
 
-    /**
-     * Records how many consumer groups are left out of the metrics because there are too many. Logs a warning when that
-     * number rises from 0.
-     */
+    /** Records how many consumer groups exceed the metrics limit, and warns when that number rises from 0. */
     private void recordOmittedGroups(int count, int told) {
         if (omittedGroups.getAndSet(count) == 0 && count > 0) {
             log.warn(

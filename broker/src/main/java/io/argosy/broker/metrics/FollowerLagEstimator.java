@@ -13,10 +13,7 @@ import java.util.Iterator;
  */
 final class FollowerLagEstimator {
 
-    /**
-     * The number of retained samples of the leader's last log index. They span five minutes, which is therefore the
-     * largest lag that can be reported.
-     */
+    /** The samples of the leader's last index span five minutes, the largest lag that can be reported. */
     private static final int SAMPLES_MAX = 600;
 
     // Guarded by this. A timer adds samples and scrapes read them, both infrequently.

@@ -20,10 +20,7 @@ final class OverdueMessageGauges {
      */
     static final int PARKED_TRANSACTIONS_MAX = 10_000;
 
-    /**
-     * A scan of the state store starts at the time of the earliest message that the previous scan found, minus this
-     * margin. The margin is needed because clock skew can give a new message an even earlier time.
-     */
+    /** Scans start this long before the last scan's earliest message, as skew can make a new one even earlier. */
     private static final long CLOCK_SKEW_MILLIS = 60_000;
 
     private final PendingMessageTable pendingTable;
@@ -47,9 +44,7 @@ final class OverdueMessageGauges {
         return Math.max(0, nowMillis - nextMillis) / 1e3;
     }
 
-    /**
-     * Counts the open transactions that are so old that the broker has stopped asking their producers for the outcome.
-     */
+    /** Counts the open transactions that are too old for further status checks. */
     synchronized int countParkedTransactions() {
         AtomicInteger parked = new AtomicInteger();
         if (pendingTable.totals().messages() > 0) {

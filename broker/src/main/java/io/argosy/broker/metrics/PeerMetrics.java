@@ -100,10 +100,7 @@ final class PeerMetrics implements Runnable {
                 .register(registry);
     }
 
-    /**
-     * Extracts a value from the peer's replication status. Returns 0 if this replica is not the leader, because only
-     * the leader tracks that status.
-     */
+    /** Returns 0 unless this replica is the leader, because only the leader tracks replication status. */
     private static long peerValue(RaftStatus status, ReplicaId peer, ToLongFunction<PeerStatus> value) {
         return status.isLeader()
                 ? status.peers().stream()

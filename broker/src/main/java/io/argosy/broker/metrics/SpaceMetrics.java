@@ -98,7 +98,6 @@ final class SpaceMetrics {
         }
     }
 
-    /** Sets the values, given the figures by topic name. */
     void update(LogSpace newLogSpace, Map<String, TopicSpace> topics) {
         logSpace = newLogSpace;
         Set<String> shown = topics.size() <= TOPICS_MAX

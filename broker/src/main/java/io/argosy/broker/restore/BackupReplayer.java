@@ -450,7 +450,6 @@ final class BackupReplayer implements Closeable {
         return file.record().getTimeline().equals(timeline);
     }
 
-    /** Returns whether the store's entries belong to the timeline. */
     private boolean storeMatchesTimeline(Timeline timeline) throws IOException {
         ReplayTarget open = openStore();
         if (isOnTimeline(timeline.id().toString())) {

@@ -13,7 +13,6 @@ import java.util.function.LongConsumer;
 /** Keeps the data of a replica that is being restored in its data directory. */
 public final class DiskReplayStorage implements ReplayStorage {
 
-    /** The directory into which a checkpoint is downloaded. */
     private static final String DOWNLOAD_DIR = "restore-checkpoint";
 
     private final ReplayedStore.Location location;

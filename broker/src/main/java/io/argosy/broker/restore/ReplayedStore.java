@@ -39,9 +39,7 @@ final class ReplayedStore implements ReplayTarget {
 
     private static final String STATE_DIR = "state";
 
-    /**
-     * The state is flushed after this many bytes of log entries. This limits how much is applied again after a crash.
-     */
+    /** Flushing the state after this many bytes of entries limits how much is applied again after a crash. */
     private static final long FLUSH_BYTES = 256L << 20;
 
     private static final int APPLY_ENTRIES_MAX = 1024;
@@ -218,10 +216,7 @@ final class ReplayedStore implements ReplayTarget {
         }
     }
 
-    /**
-     * Converts a backed-up entry into a Raft log entry. A membership change becomes a no-op, because the restored Raft
-     * group has its own members.
-     */
+    /** A membership change becomes a no-op, because the restored Raft group has its own members. */
     static LogEntry toLogEntry(ArchivedEntry entry) {
         EntryType type = EntryType.ofCode(entry.type());
         return type == EntryType.CONFIG

@@ -62,9 +62,7 @@ public final class RestoreFile {
                 : Optional.of(Membership.decode(record.getMembership().asReadOnlyByteBuffer()));
     }
 
-    /**
-     * Returns whether a restore has begun in this directory and has not finished. Raft must not run on it in that case.
-     */
+    /** Returns whether this directory holds an unfinished restore, in which case Raft must not run on it. */
     public boolean isUnfinished() {
         return !record.getMembership().isEmpty() && !record.getFinished();
     }
@@ -79,10 +77,7 @@ public final class RestoreFile {
                 : Optional.empty();
     }
 
-    /**
-     * Returns a copy of the promotion that is safe to show to any caller. The commands are removed, because they
-     * contain the cluster's user accounts.
-     */
+    /** Returns a copy that is safe to show to any caller. The commands contain the cluster's user accounts. */
     static Promotion withoutCommands(Promotion promotion) {
         return promotion.toBuilder().clearCommands().build();
     }

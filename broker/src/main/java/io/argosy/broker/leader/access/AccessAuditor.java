@@ -27,15 +27,10 @@ public final class AccessAuditor {
     /** How often to clean up the in-memory list of recent audit events, which is used to suppress duplicates. */
     private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
-    /**
-     * The maximum number of audit events of one kind (read, denied request or failed login) that are recorded per hour.
-     */
+    /** The hourly limit for each kind of audit event (read, denied request or failed login). */
     static final int EVENTS_MAX = 1_000;
 
-    /**
-     * The maximum number of audit events of one kind that are recorded per hour for one user. Anonymous callers are
-     * counted per host.
-     */
+    /** The hourly limit per kind of event and user. Anonymous callers are counted per host. */
     static final int EVENTS_PER_CALLER_MAX = 200;
 
     /** The length to which the user name of a failed login is truncated in the audit event. */
@@ -43,10 +38,7 @@ public final class AccessAuditor {
 
     private record EventKey(String caller, String description) {}
 
-    /**
-     * The return value that signals that the hourly event limit was just reached. Reaching the limit is itself recorded
-     * as an audit event.
-     */
+    /** Signals that the hourly limit was just reached, which is itself an audit event. */
     private static final int LIMIT_REACHED = -1;
 
     /**
@@ -146,10 +138,7 @@ public final class AccessAuditor {
         emit(NOTE_KIND_LOGIN, caller, "log in", shown.isEmpty() ? "" : "user:" + shown, reason);
     }
 
-    /**
-     * Records an audit event (a message read, a denied request or a failed login) for a client of RocketMQ's remoting
-     * protocol.
-     */
+    /** Records a remoting client's message read, denied request or failed login. */
     public void recordRemoting(RemotingAuditLog.Event event) {
         PassedOnBy by = PassedOnBy.newBuilder()
                 .setUser(event.user())
@@ -162,10 +151,7 @@ public final class AccessAuditor {
         }
     }
 
-    /**
-     * Records that a caller failed to authenticate with the cluster secret on one of the ports for server-to-server
-     * traffic.
-     */
+    /** Records a failure to authenticate with the cluster secret on a server-to-server port. */
     public void recordSecretFailure(String address, String reason) {
         emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", reason);
     }

@@ -377,10 +377,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                         + "' to receive"));
     }
 
-    /**
-     * Returns an error if the client would be denied every operation, for example because its user is unknown or
-     * disabled. Call this before allocating any state for the client.
-     */
+    /** Returns an error if every operation would be denied. Call this before allocating state for the client. */
     public Optional<BrokerError> identityError(AuthenticationResult identity) {
         if (identity.isRemoteAccessDenied()) {
             return remoteDenial(identity);

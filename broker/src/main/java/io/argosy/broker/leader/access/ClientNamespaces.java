@@ -58,10 +58,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         }
     }
 
-    /**
-     * Registers an action that runs whenever the list of namespaces changes, or access control is turned on or off. The
-     * action runs on the thread that applies Raft log entries.
-     */
+    /** Runs the action on the applier thread whenever namespaces change or access control is turned on or off. */
     public void onChange(Runnable action) {
         listeners.add(action);
     }
@@ -71,10 +68,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         return namespaces;
     }
 
-    /**
-     * Returns the list of namespaces in the form that is sent to name servers. The message also says whether access
-     * control is on, and whether this replica has any cluster settings yet.
-     */
+    /** Returns, for name servers, the namespaces and whether access control is on and cluster settings exist. */
     public SeparateNamespaces namespacesProto() {
         return namespacesProto;
     }

@@ -28,10 +28,7 @@ public final class ClusterSettingsConverter {
                 && !stamp.getHome().isEmpty();
     }
 
-    /**
-     * Converts the version stamp of the cluster settings without validating it. An empty stamp counts as older than
-     * every valid one.
-     */
+    /** Converts the stamp without validating it. An empty stamp is older than every valid one. */
     public static SettingsVersion toVersion(SettingsStamp stamp) {
         ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_ID_BYTES);
         if (stamp.getClusterId().size() == CLUSTER_ID_BYTES) {

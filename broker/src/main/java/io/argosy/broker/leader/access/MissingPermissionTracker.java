@@ -25,22 +25,13 @@ public final class MissingPermissionTracker {
 
     private static final Logger log = LoggerFactory.getLogger(MissingPermissionTracker.class);
 
-    /**
-     * The maximum number of missing permissions that are recorded. At the limit, new ones are recorded only after an
-     * operator has granted some.
-     */
+    /** At this limit, new missing permissions are recorded only after an operator has granted some. */
     static final int ENTRIES_MAX = 2_000;
 
-    /**
-     * The maximum number of hosts that are recorded for presenting an unknown access key. These records have their own
-     * limit, so that made-up keys cannot crowd out the records of real users.
-     */
+    /** Hosts with unknown access keys have their own limit, so that made-up keys cannot crowd out real users. */
     static final int ADDRESSES_MAX = 200;
 
-    /**
-     * How long the record of a missing permission is kept after it last occurred. Eight days is long enough to catch a
-     * client that runs only weekly.
-     */
+    /** Counted from the last occurrence. Long enough to catch a client that runs only weekly. */
     private static final Duration RETENTION = Duration.ofDays(8);
 
     /** The maximum length of a recorded client ID or resource name, both of which the client chooses. */
@@ -92,18 +83,12 @@ public final class MissingPermissionTracker {
         this.sinceMillis = clock.millis();
     }
 
-    /**
-     * Returns the auditor that records the message reads, denied requests and failed logins of admin callers. Unlike
-     * clients, admin callers have their permissions enforced in every access control mode.
-     */
+    /** Returns the auditor of admin callers, whose permissions, unlike clients', are enforced in every mode. */
     public AccessAuditor auditor() {
         return auditor;
     }
 
-    /**
-     * Switches to a new table of users and permissions. A recorded missing permission is no longer listed once this
-     * table grants it.
-     */
+    /** Missing permissions that the new table grants are no longer listed. */
     void setAccessTable(AccessTable now) {
         if (table.isAccessControlOff() && !now.isAccessControlOff()) {
             reset();
@@ -115,10 +100,7 @@ public final class MissingPermissionTracker {
         add(caller, wanted, false);
     }
 
-    /**
-     * Records that a client looked up a topic's route without having any permission on the topic. At that point it is
-     * unknown whether the client wants to read or write.
-     */
+    /** Records a lookup without any permission on the topic. Whether the client will read or write is unknown. */
     void recordRouteLookup(Caller caller, AccessPermission toRead) {
         add(caller, toRead, true);
     }
@@ -143,10 +125,7 @@ public final class MissingPermissionTracker {
         }
     }
 
-    /**
-     * Adds a missing permission to the map, or merges it with the existing entry for the key. Returns false if a new
-     * entry is needed but the map already has {@code max} entries.
-     */
+    /** Adds or merges an entry. Returns false if the key is new and the map already has {@code max} entries. */
     private static <K> boolean add(Map<K, MissingPermission> to, int max, K key, MissingPermission use) {
         if (to.size() >= max && !to.containsKey(key)) {
             return false;
@@ -159,10 +138,7 @@ public final class MissingPermissionTracker {
         return text.length() <= CHARS_MAX ? text : text.substring(0, CHARS_MAX);
     }
 
-    /**
-     * Returns the recorded missing permissions, most frequent first. Clients with unknown access keys have one entry
-     * per host.
-     */
+    /** Returns the missing permissions, most frequent first. Unknown access keys have one entry per host. */
     public List<MissingPermission> list() {
         long from = clock.millis() - RETENTION.toMillis();
         entries.values().removeIf(permission -> permission.lastSeenMillis < from || isGranted(permission));
@@ -188,10 +164,7 @@ public final class MissingPermissionTracker {
         return sinceMillis;
     }
 
-    /**
-     * Returns whether the list of missing permissions is incomplete, because some were dropped when it reached its
-     * maximum size.
-     */
+    /** Returns whether missing permissions were dropped because the list was full. */
     public boolean isIncomplete() {
         return incomplete;
     }

@@ -107,7 +107,6 @@ final class ArchiveSession {
         return status;
     }
 
-    /** Starts every backup task that is due and can run now. */
     void startDueTasks() {
         if (phase != Phase.SEALED && context.dependencies.fence().mode() == BackupState.Mode.TAKEN_OVER) {
             onSealed();
@@ -363,10 +362,7 @@ final class ArchiveSession {
         }
     }
 
-    /**
-     * Starts the most urgent write to the backup's journal. Recording uploaded log
-     * entries has a low priority. Under load, some are always waiting, and they would starve the other writes.
-     */
+    /** Starts the most urgent write. Recording uploads ranks low, because under load it would starve the others. */
     private void writeJournal(OpenJournal parts, ChunkPipeline pipeline, boolean urgent) {
         JournalWriter writer = parts.writer;
         ProgressReporter report = reporter.orElseThrow();

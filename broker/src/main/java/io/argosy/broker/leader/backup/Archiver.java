@@ -106,10 +106,7 @@ public final class Archiver implements AutoCloseable {
         dependencies.leadership.onChange(this::wake);
     }
 
-    /**
-     * Deletes the local state snapshots that an earlier broker process took for the backup and left behind. Call this
-     * before an archiver is created.
-     */
+    /** Deletes the local backup snapshots of an earlier process. Call this before creating an archiver. */
     public static void deleteStaleSnapshots(BackupEnvironment environment) {
         CheckpointUploader.delete(environment.checkpointDirectory());
     }

@@ -31,10 +31,7 @@ final class BackupMaintenance {
 
     private static final Duration VERIFY_INTERVAL = Duration.ofDays(1);
 
-    /**
-     * The interval between verifications once the backup was found to be damaged. It is shorter than the normal
-     * interval, so that the alert about the damage ends soon after a repair.
-     */
+    /** Shorter than the normal interval, so that the alert ends soon after a repair. */
     private static final Duration CORRUPT_BACKUP_VERIFY_INTERVAL = Duration.ofHours(1);
 
     private static final Duration VERIFY_RETRY_DELAY = Duration.ofMinutes(1);
@@ -53,10 +50,7 @@ final class BackupMaintenance {
     private long journalStartCheckedNanos;
     private boolean expiryRequested;
 
-    /**
-     * The cutoff for the next deletion of expired backup objects: the earliest point in time that must stay restorable.
-     * Empty unless such a deletion is ready to start.
-     */
+    /** The earliest time that must stay restorable. Empty unless a deletion of expired objects is ready. */
     private OptionalLong cutoffMillis = OptionalLong.empty();
 
     private Optional<Long> verifyStartedNanos = Optional.empty();
@@ -186,10 +180,7 @@ final class BackupMaintenance {
                 + (problems.size() > 1 ? ", and other objects are damaged too" : "");
     }
 
-    /**
-     * If a deletion of expired backup objects is ready to start, returns and clears its cutoff. The cutoff is the
-     * earliest point in time that must stay restorable.
-     */
+    /** Returns and clears {@link #cutoffMillis}. */
     OptionalLong takeExpiryCutoff() {
         OptionalLong taken = cutoffMillis;
         cutoffMillis = OptionalLong.empty();

@@ -30,10 +30,7 @@ record BackupStatus(
         boolean handedOver,
         Optional<HandOverMark> mark) {
 
-    /**
-     * A backup has a gap if retention deleted log entries before they were uploaded. The gap is reported as a health
-     * issue for this long after the backup has become restorable again.
-     */
+    /** How long a gap (entries trimmed before upload) stays a health issue once the backup is restorable again. */
     private static final Duration GAP_REPORTING_PERIOD = Duration.ofDays(1);
 
     /**

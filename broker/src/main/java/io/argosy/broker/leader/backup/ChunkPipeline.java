@@ -25,16 +25,10 @@ final class ChunkPipeline {
 
     static final int UPLOADS_MAX = 4;
 
-    /**
-     * The maximum number of chunks (batches of log entries) that have been read for upload but not yet committed to the
-     * backup. The limit can be high, because an uploaded chunk no longer keeps its entries in memory.
-     */
+    /** Limits the chunks read but not committed. It can be high, because uploaded chunks free their entries. */
     private static final int UNCOMMITTED_MAX = 32;
 
-    /**
-     * When this many bytes of log entries await backup, their upload starts without waiting for
-     * {@code backup.interval}.
-     */
+    /** A backlog of this size is uploaded without waiting for {@code backup.interval}. */
     private static final long CHUNK_BYTES = 8 << 20;
 
     /**
@@ -72,22 +66,13 @@ final class ChunkPipeline {
     private long lastReadNanos;
     private long lastCommitNanos;
 
-    /**
-     * How many bytes of the log have been read for upload, counted in the same way as {@link AppliedEnd#bytes}. This is
-     * an estimate until the reading has caught up with the applied entries for the first time.
-     */
+    /** The bytes read for upload, counted like {@link AppliedEnd#bytes}. An estimate until the first catch-up. */
     private long readBytes;
 
-    /**
-     * The commit time of the oldest entry that has not been read for upload yet, or slightly earlier; 0 if there is
-     * none.
-     */
+    /** The commit time of the oldest entry not yet read for upload, or slightly earlier; 0 if there is none. */
     private long unreadSinceMillis;
 
-    /**
-     * Whether the backup is still reading its initial backlog of log entries. If so, it reads continuously instead of
-     * once per {@code backup.interval}.
-     */
+    /** Whether the initial backlog is being read, continuously instead of once per {@code backup.interval}. */
     private boolean catchingUp = true;
 
     /** @param last the last log entry that the backup already contains */
@@ -172,10 +157,7 @@ final class ChunkPipeline {
         return lastRead.index() < context.trimIndex();
     }
 
-    /**
-     * Returns whether the backup must now record that log entries are missing from it. That is the case if retention
-     * has deleted the next entry to upload, and all earlier entries are backed up.
-     */
+    /** Returns whether the next entry to upload was trimmed and all earlier entries are backed up. */
     boolean isAtGap() {
         return isNextEntryTrimmed() && chunks.isEmpty() && !readTask.isRunning();
     }

@@ -31,10 +31,7 @@ final class SessionContext {
     interface Owner {
         AppliedEnd appliedEnd();
 
-        /**
-         * Runs the action on the backup's event loop, and then starts any backup tasks that are due. Callable from any
-         * thread.
-         */
+        /** Runs the action on the backup's event loop, and then starts due tasks. Callable from any thread. */
         void post(Runnable action);
 
         void countError();
@@ -86,10 +83,7 @@ final class SessionContext {
         return owner.appliedEnd();
     }
 
-    /**
-     * Returns the position of the last log entry that retention has deleted. A backup can start after it. Callable from
-     * any thread.
-     */
+    /** Returns the last trimmed entry's position, after which a backup can start. Callable from any thread. */
     LogPosition trimPosition() {
         long index = trimIndex();
         return new LogPosition(
@@ -99,10 +93,7 @@ final class SessionContext {
                 0);
     }
 
-    /**
-     * Asks a quorum to confirm that this replica is still the leader. The future returns the applied log index, or
-     * fails if the leadership is not confirmed.
-     */
+    /** Completes with the applied index once a quorum confirms this replica's leadership, and fails otherwise. */
     CompletableFuture<Long> confirmLeadership() {
         return dependencies.proposer().confirmLeadership();
     }

@@ -51,10 +51,7 @@ public final class StoreProbe {
                         .thenApply(deletion -> problem.or(() -> deletion)));
     }
 
-    /**
-     * Returns a problem if this location holds another cluster's active backup, or an unreadable backup. A restore
-     * could then not tell which backup to use.
-     */
+    /** Reports another cluster's active backup or an unreadable one, which would make a restore ambiguous. */
     private Optional<String> foreignBackupProblem(Archive archive, UUID groupUuid) throws IOException {
         StoreOwners owners = StoreOwners.read(archive, groupUuid);
         if (!owners.readErrors().isEmpty()) {
@@ -90,10 +87,7 @@ public final class StoreProbe {
         });
     }
 
-    /**
-     * Runs a follower's part of the object store test. Checks that this replica can see the test object that the leader
-     * wrote, and can write and delete an object of its own.
-     */
+    /** Checks that this replica can see the leader's test object, and can write and delete its own. */
     public CompletableFuture<Optional<String>> probeAsFollower(UUID leaderProbe) {
         return runCheckAsync(() -> {
             Archive archive = dependencies.openArchive();

@@ -26,10 +26,7 @@ import java.util.function.Consumer;
  */
 record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicAckClaimer {
 
-    /**
-     * How long a consumed message stays hidden from other consumers while an atomic send acknowledges it. This is
-     * longer than any log entry takes to commit, including retries.
-     */
+    /** Longer than any log entry takes to commit, including retries. */
     private static final long EXTENSION_MILLIS = 60_000;
 
     private static final int SOURCES_MAX = 100;
@@ -129,10 +126,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
         });
     }
 
-    /**
-     * Marks the consumed messages as acknowledged in the leader's memory after the atomic send has committed. This
-     * applies even to a message whose lease was renewed or given to another consumer meanwhile.
-     */
+    /** Updates the leader's memory after the commit, even if a lease was renewed or reassigned meanwhile. */
     private void markAcked(List<ReservedInput> held) {
         LeaderSubscriptions term = consumeService.term();
         Runnable nextLeaderKnows = () -> {};

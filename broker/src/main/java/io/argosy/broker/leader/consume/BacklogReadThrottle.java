@@ -14,25 +14,16 @@ import java.util.function.LongSupplier;
  */
 final class BacklogReadThrottle {
 
-    /**
-     * How often the throttle recomputes the ratio of pause time to work time for the threads that read backlogs from
-     * disk.
-     */
+    /** How often the ratio of pause time to work time is recomputed. */
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /**
-     * Reads are throttled only while every reader is at least this many times as fast as the producers, in messages.
-     * This ensures that readers catch up.
-     */
+    /** So that readers catch up, throttle only while each reads at least this many messages per message sent. */
     static final int CATCH_UP_RATIO_MIN = 4;
 
     /** The CPU load, from 0 to 1, up to which backlog reads are not throttled. */
     static final double CPU_LOAD_THRESHOLD = 0.35;
 
-    /**
-     * At full CPU load, a thread that reads old messages pauses for this many times as long as it has worked. See
-     * {@code docs/reference/benchmarks.md}.
-     */
+    /** The ratio of pause time to work time at full CPU load. See {@code docs/reference/benchmarks.md}. */
     static final int PAUSE_FACTOR_MAX = 30;
 
     private final DoubleSupplier cpuLoad;
@@ -65,7 +56,6 @@ final class BacklogReadThrottle {
         this.lastNewMessageCount = newMessageCount.getAsLong();
     }
 
-    /** Counts backlog messages that were sent to a reader. */
     void recordSent(long messages) {
         backlogReadCount.add(messages);
     }

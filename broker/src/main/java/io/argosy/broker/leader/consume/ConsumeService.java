@@ -345,10 +345,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         term.executeAsLeader(action, completion::notLeader);
     }
 
-    /**
-     * Runs the action on a worker thread after a quorum has confirmed that this replica is still the leader. Concurrent
-     * requests share one confirmation. Thread-safe.
-     */
+    /** Runs the action on a worker after a leadership confirmation that concurrent requests share. Thread-safe. */
     void afterQuorumRound(PendingRequest completion, Runnable action) {
         onLeaderLoop(completion, () -> {
             CompletableFuture<Void> unused = term.confirmation()
@@ -615,10 +612,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return OfflineFilterBacklogCounter.countFilters(leases, group, topic);
     }
 
-    /**
-     * Runs the action on a worker thread once the outstanding updates of consumer progress have been applied to the
-     * replicated state. Does not wait if this replica is not the leader.
-     */
+    /** Runs the action on a worker once outstanding progress updates are applied. Only the leader waits. */
     public void whenApplied(Runnable action) {
         Runnable onWorker = () -> dependencies.workers().execute(action);
         term.executeAsLeader(() -> replicator.onCommit(outcome -> onWorker.run()), onWorker);
@@ -635,10 +629,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 .propose(command, Object.class, outcome -> loop.execute(() -> onOutcome.accept(outcome)));
     }
 
-    /**
-     * Turns on the notifications that wake up waiting consumers when new messages arrive. They are off until first
-     * needed, so every request handler must call this before it reads a queue.
-     */
+    /** Notifications are off until first needed, so every request handler must call this before reading a queue. */
     void enableAppendNotifications() {
         hasHadConsumers = true;
     }

@@ -83,10 +83,7 @@ public final class ConsumerGroupExpiry {
         return expiredGroups.contains(group);
     }
 
-    /**
-     * Expires the consumer groups that have been inactive for too long. Does nothing if the last such scan was less
-     * than a minute ago.
-     */
+    /** Expires inactive consumer groups, scanning at most once a minute. */
     public void check() {
         long now = nanoClock.getAsLong();
         if (!expiryEnabled.getAsBoolean()) {

@@ -23,10 +23,7 @@ import java.util.stream.Collectors;
  */
 public final class ConsumerMetadataReplicator {
 
-    /**
-     * The maximum number of metadata changes that may wait for replication. Dropping one is harmless, because the
-     * consumer's next request makes the same change again.
-     */
+    /** Dropping a change beyond this limit is harmless, because the consumer's next request makes it again. */
     private static final int PENDING_MAX = 10_000;
 
     private final ConsumerMetadataTable records;
@@ -36,10 +33,7 @@ public final class ConsumerMetadataReplicator {
     private final Executor workers;
     private final InstantSource clock;
 
-    /**
-     * The metadata changes that were made in Raft term {@link #pendingTerm} and are not yet in the replicated state,
-     * oldest first.
-     */
+    /** The unreplicated changes of {@link #pendingTerm}, oldest first. */
     private final Map<UUID, UpdateConsumerMetadata.Change> pendingChanges = new LinkedHashMap<>();
 
     private long pendingTerm;
@@ -60,10 +54,7 @@ public final class ConsumerMetadataReplicator {
         this.clock = clock;
     }
 
-    /**
-     * Returns whether the cluster's feature level allows consumer metadata to be replicated. If not, it is lost at the
-     * next leader change.
-     */
+    /** Returns whether the feature level allows replication. If not, a leader change loses the metadata. */
     boolean isEnabled() {
         return featureEnabled.getAsBoolean();
     }
@@ -108,10 +99,7 @@ public final class ConsumerMetadataReplicator {
         return pendingChanges.isEmpty();
     }
 
-    /**
-     * Proposes the metadata changes that are not replicated yet to the Raft log. Call this method periodically, so that
-     * a proposal that the log has rejected is retried.
-     */
+    /** Proposes the unreplicated changes. Call this periodically, so that rejected proposals are retried. */
     public void flush() {
         List<UpdateConsumerMetadata.Change> changes;
         synchronized (this) {
@@ -135,10 +123,7 @@ public final class ConsumerMetadataReplicator {
         });
     }
 
-    /**
-     * Shrinks the queue of unreplicated changes: finds the user with the most queued changes, and drops the older half
-     * of them. Dropping many at a time amortizes the cost of finding that user.
-     */
+    /** Drops the older half of that user's changes at once, to amortize the cost of finding the user. */
     private void dropOldChangesOfBusiestUser() {
         List<UpdateConsumerMetadata.Change> changes = Collections.max(
                 pendingChanges.values().stream()

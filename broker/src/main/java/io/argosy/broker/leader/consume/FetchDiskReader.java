@@ -102,10 +102,7 @@ final class FetchDiskReader {
         return Optional.of(lastReadEntries.get(0));
     }
 
-    /**
-     * Returns the distinct log indexes to read from disk for the rest of the response, starting with the range of
-     * messages at the given list position.
-     */
+    /** Returns the distinct log indexes to read from disk for the message ranges from this list position on. */
     private long[] indexesFrom(int position) {
         long[] indexes = new long[ranges.size() - position];
         indexes[0] = ranges.get(position).logIndex();

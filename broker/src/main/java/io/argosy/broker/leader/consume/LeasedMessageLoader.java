@@ -38,10 +38,7 @@ final class LeasedMessageLoader {
         this.memory = memory;
     }
 
-    /**
-     * Returns the messages that were loaded for one of the offset ranges selected for delivery. {@code slice} is the
-     * index of the range in the {@link LeasedBatch}.
-     */
+    /** Returns the loaded messages of the offset range at index {@code slice} in the {@link LeasedBatch}. */
     List<StoredMessage> messages(int slice) {
         return slice < loadedMessages.size() ? loadedMessages.get(slice) : List.of();
     }
@@ -55,10 +52,7 @@ final class LeasedMessageLoader {
         return memoryExhausted;
     }
 
-    /**
-     * Loads the messages that were selected for delivery. Reads one offset range at a time, so that loading can stop
-     * when the response is full.
-     */
+    /** Reads one offset range at a time, so that loading can stop when the response is full. */
     CompletableFuture<LeasedMessageLoader> load() {
         int next = loadedMessages.size();
         if (next == batch.ranges().size() || (bytes >= memory.loadBytesMax() && next > 0)) {

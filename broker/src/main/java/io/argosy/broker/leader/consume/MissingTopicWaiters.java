@@ -25,10 +25,7 @@ final class MissingTopicWaiters {
 
     private static final Logger log = LoggerFactory.getLogger(MissingTopicWaiters.class);
 
-    /**
-     * The broker logs once per topic that a consumer is waiting for a nonexistent topic, because nothing else would
-     * reveal a mistyped name. This is the maximum number of topics that it logs.
-     */
+    /** Each missing topic is logged once, up to this limit, because nothing else would reveal a mistyped name. */
     private static final int LOGGED_TOPICS_MAX = 1000;
 
     private static final class WaitingReceive {
@@ -59,10 +56,7 @@ final class MissingTopicWaiters {
         });
     }
 
-    /**
-     * Returns whether the topic would be created automatically when a message is first written to it. This is always
-     * true for a dead-letter topic. Thread-safe.
-     */
+    /** Returns whether the first write would create the topic, as always for a dead-letter topic. Thread-safe. */
     boolean canBeAutoCreated(String topic) {
         return ResourceNames.isDlqTopic(topic)
                 || (service.config().autoCreateTopics() && ResourceNames.isAutoCreatable(topic));

@@ -30,10 +30,7 @@ import java.util.TreeMap;
  */
 record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
 
-    /**
-     * An offset reset may skip messages that consumers are still processing. This is the maximum number of them that
-     * stay marked as in flight (leased). Their leases must fit in the same log entry as the reset.
-     */
+    /** Limits the skipped messages that stay leased, because their leases must fit in the reset's log entry. */
     static final int SKIPPED_LEASES_MAX = 8192;
 
     /**
@@ -43,10 +40,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
      */
     static final long OFFSET_SPAN_MAX = 1 << 26;
 
-    /**
-     * Returns the offset reset as a single change of consumer progress. This suffices if the topic is not FIFO, or if
-     * no message of the queue is being processed.
-     */
+    /** One change suffices if the topic is not FIFO, or if no message of the queue is being processed. */
     ProgressChange toSingleChange() {
         return changeToOffset(offset);
     }
@@ -67,10 +61,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
         return mode == SEEK ? new ProgressChange.OffsetReset(base, minHandleNonce) : new ProgressChange.Skipped(base);
     }
 
-    /**
-     * Returns the progress changes that reset the offset in a queue of a FIFO topic. Messages that consumers are still
-     * processing keep their leases, so that ordering is preserved.
-     */
+    /** Messages that consumers are still processing keep their leases, to preserve ordering. */
     List<ProgressChange> changesForFifoQueue(QueueProgress progress, long nowMillis) {
         NavigableMap<Long, Lease> inWork = new TreeMap<>(progress.leases());
         inWork.values().removeIf(lease -> !lease.isInFlight(nowMillis));

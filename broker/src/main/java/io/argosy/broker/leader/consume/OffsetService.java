@@ -50,10 +50,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
                 Math.max(0, offset - before));
     }
 
-    /**
-     * Handles an offset commit that was meant for a deleted topic and has reached a new topic of the same name. Commits
-     * offset 0 instead, unless the consumer group already has an offset in the new topic.
-     */
+    /** Replaces a commit meant for the deleted topic with offset 0, unless the new topic already has a commit. */
     private void commitStartOfRecreatedTopic(GroupQueueKey queue, Completion<EmptyResult> completion) {
         if (consumeService.dependencies().groupTable().copyProgress(queue).isPresent()) {
             completion.complete(EmptyResult.DONE);

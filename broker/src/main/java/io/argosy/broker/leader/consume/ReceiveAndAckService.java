@@ -166,10 +166,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         complete(invalid, completion);
     }
 
-    /**
-     * Acknowledges the message that the receipt handle refers to. Returns true on success or if the message was already
-     * acknowledged, and false if the handle is invalid.
-     */
+    /** Returns true on success or if the message was already acknowledged, and false if the handle is invalid. */
     private boolean ack(ReceiptHandle handle, ActiveSubscription subscription) {
         long now = consumeService.nowMillis();
         return switch (subscription.subscription.leases.validateHandle(handle, now)) {
@@ -234,10 +231,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters t
         });
     }
 
-    /**
-     * Runs {@code callback} once a quorum has confirmed that this replica is still the leader. This is required before
-     * treating a receipt handle as invalid, because a newer leader may have issued it.
-     */
+    /** Required before treating a receipt handle as invalid, because a newer leader may have issued it. */
     private void afterLeadershipConfirmed(Runnable callback, PendingRequest completion) {
         CompletableFuture<Void> unused = consumeService.term().confirmation().whenComplete((done, failure) -> {
             if (failure == null) {

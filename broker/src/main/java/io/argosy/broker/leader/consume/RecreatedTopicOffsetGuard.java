@@ -13,9 +13,7 @@ import java.util.Optional;
  */
 public final class RecreatedTopicOffsetGuard {
 
-    /**
-     * The maximum number of read positions that are remembered, one per client and queue. Each takes about 150 bytes.
-     */
+    /** There is one position per client and queue, of about 150 bytes. */
     private static final int POSITIONS_MAX = 50_000;
 
     /**
@@ -24,10 +22,7 @@ public final class RecreatedTopicOffsetGuard {
      */
     private static final long REDIRECTED = 1L << 32;
 
-    /**
-     * The value to assume if it is unknown how far a client had read in a topic before the topic was deleted. That
-     * offset is not replicated, so a new leader must assume the highest possible value.
-     */
+    /** A client's offset in a deleted topic is not replicated, so a new leader must assume the highest value. */
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
     /**
@@ -57,10 +52,7 @@ public final class RecreatedTopicOffsetGuard {
     private final PerUserLruCache<Position> positions = new PerUserLruCache<>(POSITIONS_MAX);
     private volatile Optional<ConsumerMetadataReplicator> metadataReplicator = Optional.empty();
 
-    /**
-     * Sets the component that replicates, for each RocketMQ remoting consumer, the ID of the topic that it last read,
-     * so that the next leader knows that ID.
-     */
+    /** Sets the replicator that tells the next leader which topic ID each remoting consumer last read. */
     public void setReplicator(ConsumerMetadataReplicator consumers) {
         metadataReplicator = Optional.of(consumers);
     }
@@ -75,10 +67,6 @@ public final class RecreatedTopicOffsetGuard {
                 remoting);
     }
 
-    /**
-     * Returns the error message for a request whose offset belongs to a topic that has since been deleted and
-     * recreated.
-     */
     static String recreatedText(String topic, long offset, long firstOffset) {
         return "topic " + topic + " was deleted and created again, and offset " + offset
                 + " belongs to the deleted topic; continue at offset " + firstOffset;
@@ -101,10 +89,7 @@ public final class RecreatedTopicOffsetGuard {
             this.term = replicator.map(ConsumerMetadataReplicator::term).orElse(0L);
         }
 
-        /**
-         * Returns whether the offset belongs to a deleted topic of the same name. That is assumed if the client's last
-         * read was in that topic and ended at this offset.
-         */
+        /** Assumed if the client's last read was in a deleted topic of this name and ended at this offset. */
         boolean isOfDeletedTopic(long offset) {
             return lastPosition()
                     .filter(last -> last.topicId != topicId && last.contains(offset))
@@ -124,10 +109,7 @@ public final class RecreatedTopicOffsetGuard {
                     .isPresent();
         }
 
-        /**
-         * Records a read by this client: the offset that it requested, and the next offset that the response tells it
-         * to read.
-         */
+        /** Records the offset that the client requested, and the next offset given in the response. */
         void recordRead(long requested, long next) {
             long deletedOffset = lastPosition()
                     .map(known -> known.topicId == topicId ? known.offsetInDeletedTopic : known.nextOffset)
@@ -162,10 +144,7 @@ public final class RecreatedTopicOffsetGuard {
             replicator.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
-        /**
-         * Forgets the client's last read position. Called when the client discards its local offset and restarts from
-         * the consumer group's committed offset.
-         */
+        /** Called when the client discards its local offset and restarts from the committed offset. */
         void clear() {
             positions.remove(key);
             replicator.ifPresent(consumers -> consumers.remove(key.digest()));
@@ -181,10 +160,7 @@ public final class RecreatedTopicOffsetGuard {
             return recorded == 0 ? local : Optional.of(positionFromRecord(recorded));
         }
 
-        /**
-         * Rebuilds a client's read position from the replicated record that an earlier leader stored. That record has a
-         * topic ID but no offsets, so the client's offset in a deleted topic is treated as unknown.
-         */
+        /** An earlier leader's record has only a topic ID, so the offset in a deleted topic is unknown. */
         private Position positionFromRecord(long recorded) {
             int recordedId = (int) recorded;
             boolean redirected = recorded >= REDIRECTED;

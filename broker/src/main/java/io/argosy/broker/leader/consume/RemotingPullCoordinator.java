@@ -20,18 +20,12 @@ public interface RemotingPullCoordinator {
         return offset;
     }
 
-    /**
-     * Returns this consumer's own resume offset in the queue, if it has one. The consumer continues at the higher of
-     * this offset and its consumer group's committed offset.
-     */
+    /** Returns the consumer's own offset, if any. It resumes at the higher of this and the committed offset. */
     default OptionalLong resumeOffset(CallContext caller, GroupQueueKey queue) {
         return OptionalLong.empty();
     }
 
-    /**
-     * Returns whether the calling consumer must skip a message in its consumer group's retry topic, because the message
-     * matches only the subscriptions of other group members.
-     */
+    /** Returns whether the caller must skip a retry message that matches only other members' subscriptions. */
     default boolean isRetryForOtherMembers(CallContext caller, String group, StoredMessage message) {
         return false;
     }

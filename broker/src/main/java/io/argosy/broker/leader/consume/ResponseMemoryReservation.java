@@ -14,14 +14,10 @@ import java.util.Optional;
  */
 final class ResponseMemoryReservation {
 
-    /** The error message for a consumer request that fails because no memory could be reserved for its response. */
     static final String EXHAUSTED_TEXT =
             "the memory for responses is exhausted by responses that clients have not read; try again";
 
-    /**
-     * One response initially reserves at most 1/16 of the free response memory, because many responses are loaded
-     * concurrently.
-     */
+    /** A response initially reserves at most 1/16 of the free response memory, because many load concurrently. */
     private static final int FREE_MEMORY_DIVISOR = 16;
 
     private final ByteBudget budget;
@@ -54,10 +50,7 @@ final class ResponseMemoryReservation {
         return true;
     }
 
-    /**
-     * Returns how many bytes of messages the caller may load, which is the amount reserved so far. The last message
-     * loaded may exceed this limit.
-     */
+    /** Returns the bytes reserved so far. The last message loaded may exceed this limit. */
     long loadBytesMax() {
         return reservedBytes;
     }

@@ -26,32 +26,20 @@ final class StartOffsetResolver {
 
     private final ConsumeService service;
 
-    /**
-     * The (consumer group, topic) pairs whose subscription came before the topic existed. They start at the topic's
-     * first message, even if configured to start at the latest.
-     */
+    /** Subscriptions that predate their topic. They start at its first message, even if set to the latest. */
     private final PerUserLruCache<Boolean> awaitedTopics = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
-    /**
-     * The time when each consumer group first read each topic through RocketMQ's remoting protocol. Known only if that
-     * happened while this replica was the leader.
-     */
+    /** When each consumer group first read each topic through remoting, if this replica was the leader then. */
     private final PerUserLruCache<Long> firstReadMillis = new PerUserLruCache<>(SUBSCRIPTIONS_MAX);
 
-    /**
-     * The (consumer group, topic) pairs whose start offsets have been proposed to the Raft log but not yet applied, so
-     * that they are not proposed twice. Used on the event loop only.
-     */
+    /** Prevents proposing start offsets again before they are applied. Used on the event loop only. */
     private final Set<GroupTopicKey> proposedKeys = new HashSet<>();
 
     StartOffsetResolver(ConsumeService service) {
         this.service = service;
     }
 
-    /**
-     * Remembers that a consumer group subscribed to a topic that does not exist yet, so that the group will start at
-     * the topic's first message. Does nothing if the topic exists. Thread-safe.
-     */
+    /** If the topic does not exist yet, makes the consumer group start at its first message. Thread-safe. */
     void onSubscribed(String group, String topic) {
         if (service.dependencies().topics().topic(topic).isEmpty()
                 && service.policies().startsAtLatest(group)) {

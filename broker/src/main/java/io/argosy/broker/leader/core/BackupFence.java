@@ -24,10 +24,7 @@ import java.util.function.Supplier;
  */
 public final class BackupFence {
 
-    /**
-     * The commands that are allowed even while the broker group rejects clients. None of them changes messages, topics
-     * or consumer progress.
-     */
+    /** Allowed even while clients are rejected, because they change no messages, topics or consumer progress. */
     private static final Set<Command.Kind> EXEMPT_COMMANDS = EnumSet.of(
             Command.Kind.CONFIGURE_BACKUP,
             Command.Kind.BACKUP_PROGRESS,
@@ -70,10 +67,7 @@ public final class BackupFence {
         return mode().isFenced() ? Optional.of(rejectionText()) : Optional.empty();
     }
 
-    /**
-     * Admits a Raft proposal, and counts it as in flight until {@link #finishProposal}. Returns false if proposals are rejected
-     * because a standby cluster is replacing this broker group.
-     */
+    /** Counts a proposal as in flight until {@link #finishProposal}. Returns false if a standby is taking over. */
     boolean admitProposal() {
         // Increment the counter before checking whether proposals are allowed. isDrained reads the two values in the
         // opposite order. So either this proposal is rejected, or isDrained sees that it is in flight.
@@ -93,15 +87,11 @@ public final class BackupFence {
         return EXEMPT_COMMANDS.contains(kind);
     }
 
-    /**
-     * Returns whether new Raft proposals are rejected because a standby cluster is taking over, and all earlier
-     * proposals have completed.
-     */
+    /** Returns whether new proposals are rejected for a standby's takeover, and all earlier ones have completed. */
     public boolean isDrained() {
         return mode().isFenced() && inFlight.get() == 0;
     }
 
-    /** Returns the error text for a rejected request. */
     String rejectionText() {
         return "broker group " + group
                 + (mode() == Mode.TAKEN_OVER
@@ -110,10 +100,7 @@ public final class BackupFence {
                 + ": connect to that cluster";
     }
 
-    /**
-     * Wraps the authorizer so that it rejects every use of a topic or consumer group once a standby cluster is
-     * replacing this broker group.
-     */
+    /** Wraps the authorizer to reject every use of a topic or consumer group once a standby is taking over. */
     public ResourceAuthorizer wrapAuthorizer(ResourceAuthorizer authorizer) {
         return new ResourceAuthorizer() {
             @Override

@@ -21,10 +21,7 @@ import java.util.function.Function;
  */
 public record CommandProposer(RaftNode raft, CommandProposer.Results results, BackupFence fence) {
 
-    /**
-     * Creates a proposer without a {@link BackupFence}. It keeps accepting commands even while a standby cluster takes
-     * over from this broker group.
-     */
+    /** Creates a proposer without a {@link BackupFence}, which accepts commands even during a standby takeover. */
     public CommandProposer(RaftNode raft, Results results) {
         this(raft, results, new BackupFence("", () -> BackupState.Mode.OFF));
     }
@@ -61,10 +58,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
             return this instanceof Done<R> done ? next.apply(done.result) : asFailure();
         }
 
-        /**
-         * Casts an unsuccessful outcome to another result type, so that a caller with that result type can pass the
-         * failure on.
-         */
+        /** Casts an unsuccessful outcome to another result type. */
         @SuppressWarnings("unchecked") // Only a successful outcome holds a result.
         default <S> Outcome<S> asFailure() {
             if (isDone()) {
@@ -91,10 +85,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
             return this instanceof Busy;
         }
 
-        /**
-         * Responds to a client request according to this outcome: with the result on success, and otherwise with the
-         * failure.
-         */
+        /** Responds to a client request with the result or the failure. */
         default void complete(Completion<R> completion) {
             if (this instanceof Done<R> done) {
                 completion.complete(done.result);
@@ -103,10 +94,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
             }
         }
 
-        /**
-         * Ends a request whose command did not succeed. Either the client gets an error, or the protocol handler
-         * retries at the next leader.
-         */
+        /** Ends a failed request: the client gets an error, or the protocol handler retries at the next leader. */
         default void failRequest(PendingRequest sink) {
             Optional<BrokerError> rejection = error();
             if (rejection.isPresent()) {

@@ -15,10 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class LeaderMemoryBudget {
 
-    /**
-     * The leader's in-memory state may use a quarter of the maximum heap size. Client requests and responses have a
-     * separate limit of another quarter.
-     */
+    /** The leader's state may use a quarter of the maximum heap. Requests and responses have another quarter. */
     private static final int HEAP_DIVISOR = 4;
 
     /** A category of memory use, with its own limit and metric. */
@@ -100,10 +97,7 @@ public final class LeaderMemoryBudget {
         private final long ownMaxBytes;
         private final Map<String, Account> accountsByUser;
 
-        /**
-         * The bytes reserved through this particular account, without those that other users have reserved in the same
-         * memory category.
-         */
+        /** Excludes the bytes that other users have reserved in the same category. */
         private final AtomicLong accountBytes = new AtomicLong();
 
         private final boolean isUserAccount;
@@ -169,10 +163,7 @@ public final class LeaderMemoryBudget {
             return true;
         }
 
-        /**
-         * Reserves bytes even if that exceeds the memory limit, for data that cannot be dropped. The bytes still count
-         * toward the limit for later reservations.
-         */
+        /** Reserves bytes even beyond the limit, for data that cannot be dropped. They count toward the limit. */
         public void forceReserve(long requestedBytes) {
             categoryBytes.addAndGet(requestedBytes);
             usedBytes.addAndGet(requestedBytes);

@@ -6,16 +6,10 @@ import java.util.Optional;
 /** This replica's knowledge of the broker group's leader. Thread-safe. */
 public interface LeadershipView {
 
-    /**
-     * Returns the current term and leader. After listeners have been notified of a change, this method must not return
-     * the state from before that change.
-     */
+    /** Returns the current term and leader, which must reflect every change that listeners were notified of. */
     View view();
 
-    /**
-     * Registers a listener that runs on any thread after each change. The listener must return quickly; it reads the
-     * new state with {@link #view()}.
-     */
+    /** Registers a listener that runs on any thread after {@link #view()} changes. It must return quickly. */
     void onChange(Runnable listener);
 
     /**

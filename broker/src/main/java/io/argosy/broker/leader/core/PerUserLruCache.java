@@ -47,9 +47,7 @@ public final class PerUserLruCache<V> {
         return Optional.ofNullable(entriesByUser.get(key.user)).map(entries -> entries.get(key.digest));
     }
 
-    /**
-     * Returns the values that all users have stored under the given key hash. Takes time linear in the number of users.
-     */
+    /** Returns all users' values for the key hash, in time linear in the number of users. */
     public synchronized List<V> getOfAllUsers(UUID digest) {
         return entriesByUser.values().stream()
                 .map(entries -> entries.get(digest))

@@ -61,9 +61,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         return topic;
     }
 
-    /**
-     * Checks the permissions of a consumer again after a long poll, and returns the error if one was revoked meanwhile.
-     */
+    /** Rechecks a consumer's permissions after a long poll, and returns the error if one was revoked. */
     public Optional<BrokerError> revokedPermission(Caller caller, String topic, String group) {
         try {
             authorizer.require(caller, Action.SUBSCRIBE, Resource.TOPIC, topic);
@@ -95,10 +93,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         });
     }
 
-    /**
-     * Validates a consumer group's name, checks that the caller may use the group, and returns the name. A group is
-     * created on first use, so for a new group this also checks the caller's quota of consumer groups.
-     */
+    /** Validates, authorizes and returns the name. A new consumer group must also fit the caller's quota. */
     public String authorizeGroup(Caller caller, String name) {
         ResourceNames.groupNameError(name).ifPresent(problem -> {
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);

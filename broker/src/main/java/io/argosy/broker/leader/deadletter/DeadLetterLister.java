@@ -87,10 +87,7 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                 message.messageGroup());
     }
 
-    /**
-     * Returns a message property as a number, or 0 if it is missing or not numeric. The value cannot be trusted,
-     * because a producer may have set it.
-     */
+    /** Returns 0 if the property is missing or not numeric. Untrusted, because a producer may have set it. */
     private static long numericProperty(EditableMessage message, String property) {
         String text = message.property(property, "0");
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;

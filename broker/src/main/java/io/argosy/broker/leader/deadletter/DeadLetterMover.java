@@ -81,7 +81,6 @@ public final class DeadLetterMover {
             return this == REDRIVE || this == REDRIVE_TO_GROUP;
         }
 
-        /** Returns whether an operator requested the move. */
         boolean isManual() {
             return this == BY_OPERATOR || isRedrive();
         }

@@ -35,9 +35,7 @@ public interface DeadLetterOperations {
             List<Long> endOffsets,
             String problem) {}
 
-    /**
-     * Reads one page of a consumer group's dead-letter messages, starting at offset {@code from} of the given queue.
-     */
+    /** Reads one page of a consumer group's dead-letter messages, starting at offset {@code from}. */
     void listDeadLetters(String group, MessageFilter filter, int queueId, long from, Consumer<DeadLetterPage> callback);
 
     /**
@@ -70,10 +68,7 @@ public interface DeadLetterOperations {
      */
     record RedriveOptions(boolean onlyThisGroup, RedriveGuard guard) {}
 
-    /**
-     * Re-publishes the given dead-letter messages to their original topics. Messages with the same message group
-     * (ordering key) are re-published one at a time, in list order.
-     */
+    /** Redrives messages to their original topics; within a message group, one at a time and in list order. */
     void redrive(
             String group, List<DeadLetterRef> deadLetters, RedriveOptions options, Consumer<RedriveResult> callback);
 

@@ -28,10 +28,7 @@ public final class ManualDeadLetterMove {
     private static final String REASON = "moved by an operator";
     private static final long LEASE_MILLIS = 60_000;
 
-    /**
-     * The maximum number of attempts to move the message to the dead-letter queue. An attempt fails if a consumer
-     * changes the message's lease at the same time.
-     */
+    /** An attempt fails if a consumer changes the message's lease at the same time. */
     private static final int ATTEMPTS_MAX = 3;
 
     private final LeaseContext leases;

@@ -49,7 +49,6 @@ public final class RedriveJob {
     private final DeadLetterMover deadLetters;
     private final LeaderSubscriptions term;
 
-    /** The consumer group that owns the dead-letter queue. */
     private final String dlqOwnerGroup;
 
     private final RedriveOptions options;
@@ -80,10 +79,7 @@ public final class RedriveJob {
         }
     }
 
-    /**
-     * Finds up to {@code max} dead-letter messages that match the filter, and re-publishes them to their original
-     * topics. Can be called on any thread.
-     */
+    /** Redrives up to {@code max} dead-letter messages that match the filter. Callable from any thread. */
     public void start(MessageFilter filter, int max) {
         collectDeadLetters(new DeadLetterLister(deadLetters, dlqOwnerGroup, filter), max, new ArrayList<>(), 0, 0);
     }
@@ -153,10 +149,7 @@ public final class RedriveJob {
         active.wake();
     }
 
-    /**
-     * Starts moving the next dead-letter message in {@code lane} back to its original topic, skipping messages that
-     * were already moved. A lane lists messages with the same ordering key, which must be moved one at a time.
-     */
+    /** Skips messages already moved. {@code lane} holds one message group, which moves one message at a time. */
     private void redriveNext(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
         while (!lane.isEmpty()) {
             DeadLetterRef deadLetter = lane.removeFirst();

@@ -34,10 +34,7 @@ public final class RetentionDeadLetterJob {
 
     static final String REASON = "expired";
 
-    /**
-     * The maximum number of messages that are moved to dead-letter queues each time that retention is about to delete
-     * old log segments.
-     */
+    /** The maximum number of messages that are dead-lettered before each trim. */
     static final int MOVES_MAX = 10_000;
 
     /**
@@ -46,16 +43,10 @@ public final class RetentionDeadLetterJob {
      */
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /**
-     * The maximum number of messages whose move to the dead-letter queue is started at once. The leases that reserve
-     * these messages are replicated in one log entry.
-     */
+    /** The maximum number of moves started at once. Their leases are replicated in one log entry. */
     private static final int BATCH_MAX = 64;
 
-    /**
-     * The number of failed moves to the dead-letter queue after which the job gives up on a consumer group and topic.
-     * Without this limit, it would try every message in vain if the dead-letter topic cannot be created.
-     */
+    /** Per consumer group and topic. Avoids trying every message if the dead-letter topic cannot be created. */
     private static final int FAILURES_MAX = 10;
 
     /**

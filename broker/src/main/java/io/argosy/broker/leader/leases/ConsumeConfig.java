@@ -20,35 +20,22 @@ public record ConsumeConfig(
 
     public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 1024, 100_000, false);
 
-    /**
-     * How long the leader collects new leases (records of which consumer has received which message) before it
-     * replicates them in one log entry. A longer delay causes more redeliveries after a failover.
-     */
+    /** How long new leases are collected into one entry. A longer delay means more redeliveries on failover. */
     static final Duration LEASE_REPLICATION_LINGER = Duration.ofMillis(50);
 
     /** When this many updates of consumer progress are waiting to be replicated, new consumer requests are rejected. */
     static final int PENDING_UPDATES_MAX = 200_000;
 
-    /**
-     * How long a consumer's acknowledgement waits while the Raft log temporarily rejects new entries. After that, the
-     * request fails with a retryable error.
-     */
+    /** How long an acknowledgement waits for a busy Raft log before it fails with a retryable error. */
     static final Duration BUSY_TIMEOUT = Duration.ofMillis(2500);
 
-    /**
-     * The delay between a consumer's departure and the redelivery of its unacknowledged messages to other consumers.
-     */
+    /** The delay before a departed consumer's unacknowledged messages are redelivered. */
     public static final Duration DEPARTED_CONSUMER_REDELIVERY_DELAY = Duration.ofSeconds(1);
 
-    /**
-     * A long poll is answered at least this long before the client's deadline, so that the response arrives in time.
-     */
+    /** A long poll ends at least this long before the client's deadline, so that the response arrives in time. */
     public static final Duration RESPONSE_DEADLINE_MARGIN = Duration.ofMillis(500);
 
-    /**
-     * The soft limit on the size of a response to a consumer. The message that crosses the limit is still included, as
-     * the last one.
-     */
+    /** A soft limit: the message that crosses it is still included, as the last one. */
     public static final int RESPONSE_BYTES_MAX = 8 << 20;
 
     public ConsumeConfig withAutoCreateTopics(boolean enabled) {

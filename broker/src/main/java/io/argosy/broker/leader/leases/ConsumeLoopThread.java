@@ -16,10 +16,7 @@ import java.util.function.LongSupplier;
  */
 public final class ConsumeLoopThread implements EventLoop {
 
-    /**
-     * The maximum number of queued tasks that run in one iteration of the event loop. The limit ensures that timers and
-     * the end-of-iteration callback still run under load.
-     */
+    /** Limited so that timers and the end-of-iteration callback still run under load. */
     private static final int TASKS_PER_ITERATION = 1024;
 
     private static final long FOREVER_NANOS = TimeUnit.HOURS.toNanos(1);

@@ -15,10 +15,7 @@ import java.util.function.Predicate;
  */
 public final class ConsumerCrashTracker {
 
-    /**
-     * How long a consumer is observed after it gets a suspected poison message. The period is short, because a message
-     * that crashes its consumer does so quickly.
-     */
+    /** How long a consumer is observed after it gets a suspected message. Short, because crashes come quickly. */
     private static final long POISON_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How long a disconnected consumer is remembered. This is longer than it takes to detect a crash. */
@@ -26,25 +23,13 @@ public final class ConsumerCrashTracker {
 
     private static final class ConsumerState {
         int leaseCount;
-        /**
-         * Whether the consumer has sent a receive request to this leader, and has not lost a connection since its
-         * latest request.
-         */
+        /** Whether the consumer has polled this leader and has lost no connection since its latest request. */
         boolean polling;
-        /**
-         * The time when the consumer last lost a connection. Responses that were sent shortly before that time may not
-         * have arrived.
-         */
+        /** When the consumer last lost a connection. Responses sent shortly before may not have arrived. */
         Optional<Long> disconnectedNanos = Optional.empty();
-        /**
-         * The number of unacknowledged messages that the consumer had when it lost its connection. Reset to 0 when it
-         * polls again.
-         */
+        /** Reset to 0 when the consumer polls again. */
         int unackedAtDisconnect;
-        /**
-         * The message that this consumer is processing and that is suspected of crashing consumers. A consumer gets
-         * only one suspected message at a time, so that a crash identifies the cause.
-         */
+        /** A consumer gets only one suspected message at a time, so that a crash identifies the cause. */
         Optional<UnackedMessage> poisonSuspect = Optional.empty();
 
         long poisonProbeStartNanos;
@@ -65,19 +50,13 @@ public final class ConsumerCrashTracker {
         this.closedGracefully = closedGracefully;
     }
 
-    /**
-     * Forgets all consumers when this replica becomes the leader in a new Raft term. Earlier disconnections do not
-     * matter, because they cannot have lost any response of the new term.
-     */
+    /** Forgets all consumers, because earlier disconnections cannot have lost a response of the new term. */
     void startTerm(long newTerm) {
         consumers.clear();
         term = newTerm;
     }
 
-    /**
-     * Returns whether the lease was granted in the current Raft term. If so, its expiry time is based on this replica's
-     * clock and not on an earlier leader's.
-     */
+    /** A lease of the current term expires by this replica's clock and not by an earlier leader's. */
     boolean isOfThisTerm(Lease lease) {
         return lease.receiptHandleNonce() >>> Integer.SIZE == term;
     }
@@ -118,10 +97,7 @@ public final class ConsumerCrashTracker {
         consumer.disconnectedNanos = Optional.of(loop.nanoTime());
     }
 
-    /**
-     * Returns the time since the consumer lost a connection. Returns empty if it has lost none, or if it has polled for
-     * messages since.
-     */
+    /** Empty if the consumer has lost no connection, or has polled since. */
     Optional<Duration> disconnectedFor(String clientId) {
         return Optional.ofNullable(consumers.get(clientId))
                 .filter(consumer -> !consumer.polling)
@@ -147,10 +123,7 @@ public final class ConsumerCrashTracker {
 
     // ---- suspected poison messages ----
 
-    /**
-     * Returns whether the consumer has recently received a suspected poison message, and is still being observed for a
-     * crash.
-     */
+    /** Returns whether the consumer is still being observed for a crash after a suspected poison message. */
     public boolean isInPoisonProbe(String clientId) {
         ConsumerState consumer = consumer(clientId);
         return consumer.poisonSuspect.isPresent()
@@ -163,10 +136,7 @@ public final class ConsumerCrashTracker {
         consumer.poisonProbeStartNanos = loop.nanoTime();
     }
 
-    /**
-     * Records that the consumer has acknowledged or negatively acknowledged the message, which proves that the message
-     * did not crash it.
-     */
+    /** Records an ack or nack, which proves that the message did not crash the consumer. */
     void onResponded(String clientId, UnackedMessage message) {
         ConsumerState consumer = consumer(clientId);
         if (consumer.poisonSuspect.filter(message::equals).isPresent()) {
@@ -176,10 +146,7 @@ public final class ConsumerCrashTracker {
 
     // ---- attempt outcomes ----
 
-    /**
-     * Determines why a delivered message was not acknowledged before its lease expired: the response was lost, the
-     * consumer was too slow, or the consumer terminated.
-     */
+    /** Determines why a lease expired: the response was lost, or the consumer was too slow or terminated. */
     DeliveryFailureKind classifyExpiry(UnackedMessage message) {
         ConsumerState consumer = consumer(message.lease.clientId());
         boolean reconnected = consumer.disconnectedNanos
@@ -192,10 +159,7 @@ public final class ConsumerCrashTracker {
                 : consumer.polling ? DeliveryFailureKind.ACK_TIMEOUT : classifyTermination(message);
     }
 
-    /**
-     * Classifies a failed delivery whose consumer terminated without acknowledging the message. The result says whether
-     * this message probably crashed the consumer.
-     */
+    /** Determines whether this unacknowledged message probably crashed its terminated consumer. */
     DeliveryFailureKind classifyTermination(UnackedMessage message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
@@ -208,18 +172,12 @@ public final class ConsumerCrashTracker {
         return alone || tried ? DeliveryFailureKind.CONSUMER_DIED : DeliveryFailureKind.CONSUMER_DIED_WITH_SEVERAL;
     }
 
-    /**
-     * Moves forward the monotonic clock that is used for lease expiry, so that application tests need not wait for
-     * redeliveries.
-     */
+    /** Advances the lease expiry clock, so that application tests need not wait for redeliveries. */
     public void advanceTime(Duration time) {
         clockAdvanceMillis += time.toMillis();
     }
 
-    /**
-     * Returns the current time in milliseconds on the monotonic clock that is used for lease expiry. Changes of the
-     * wall clock do not affect it.
-     */
+    /** The clock for lease expiry, unaffected by changes of the wall clock. */
     long monotonicMillis() {
         return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + clockAdvanceMillis;
     }

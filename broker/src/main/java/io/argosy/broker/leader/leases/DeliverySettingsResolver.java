@@ -29,34 +29,22 @@ public record DeliverySettingsResolver(
         return dlqEnabled.getAsBoolean();
     }
 
-    /**
-     * Returns whether consumers may extend the time to acknowledge a message, and may acknowledge it late. This depends
-     * on the cluster's feature level, so any future leader supports both too.
-     */
+    /** Returns whether the feature level, and so any future leader, supports extended timeouts and late acks. */
     public boolean hasAckTimeouts() {
         return ackTimeoutsEnabled.getAsBoolean();
     }
 
-    /**
-     * Returns how long a push consumer has to acknowledge a message before it is redelivered. This applies only to
-     * consumers that do not renew their leases.
-     */
+    /** Returns how long a push consumer that does not renew its leases has to acknowledge a message. */
     public Duration ackTimeout(String group, boolean fifo) {
         return groupTable.ackTimeout(group, fifo);
     }
 
-    /**
-     * Returns whether a message filter stays in effect for a while after the last consumer that uses it has left. This
-     * is enabled only when all replicas support it.
-     */
+    /** Returns whether a filter outlasts its last consumer for a while, which all replicas must support. */
     public boolean retainsFilters() {
         return filterRetentionOn.getAsBoolean();
     }
 
-    /**
-     * Returns how long a consumer group keeps the messages that match a filter after the last consumer with that filter
-     * has left.
-     */
+    /** Returns how long messages that match a filter are kept after the filter's last consumer has left. */
     Duration filterRetention(String group) {
         return groupTable.settings(group).filterRetention().orElse(ConsumerGroupSettings.FILTER_RETENTION_DEFAULT);
     }
@@ -66,10 +54,7 @@ public record DeliverySettingsResolver(
         return limitsAttempts() && attempt >= groupTable.settings(group).effectiveAttempts();
     }
 
-    /**
-     * Returns whether the broker slows down delivery to the consumer group when its consumers fail on every message.
-     * See {@link FailingConsumerBackoff}.
-     */
+    /** See {@link FailingConsumerBackoff}. */
     boolean isBackoffEnabled(String group) {
         return backoffEnabled.getAsBoolean() && groupTable.settings(group).waitsIfAllMessagesFail();
     }
@@ -90,18 +75,12 @@ public record DeliverySettingsResolver(
         return Math.max(requestedMillis, delay.toMillis());
     }
 
-    /**
-     * Returns whether the consumer group starts at the end of a topic that it has never read, skipping the existing
-     * messages.
-     */
+    /** Returns whether the consumer group starts at the end of a topic that it has never read. */
     public boolean startsAtLatest(String group) {
         return groupTable.settings(group).startsAtTheEnd();
     }
 
-    /**
-     * Returns the details of the pause if an operator has paused delivery to the consumer group and the pause has not
-     * ended yet.
-     */
+    /** Returns the operator's pause of the consumer group, if one is in effect. */
     public Optional<Pause> pauseOf(String group, long nowMillis) {
         return groupTable.settings(group).pause().filter(pause -> nowMillis < pause.untilMillis());
     }

@@ -23,28 +23,16 @@ public final class FailingConsumerBackoff {
 
     private static final Logger log = LoggerFactory.getLogger(FailingConsumerBackoff.class);
 
-    /**
-     * The number of distinct messages that must fail in a row before delivery to a consumer group is slowed down. A few
-     * poison messages therefore cannot trigger the slowdown.
-     */
+    /** This many distinct messages must fail in a row, so that a few poison messages cannot start the backoff. */
     private static final int FAILED_MESSAGES_MIN = 5;
 
-    /**
-     * How long a consumer group must fail on every message, counted from the first failure, before delivery to it is
-     * slowed down.
-     */
+    /** How long every message must fail, counted from the first failure, before the backoff starts. */
     private static final long FAILURE_PERIOD_MILLIS_MIN = 30_000;
 
-    /**
-     * While delivery to a failing consumer group is slowed down, the group gets one message per this interval, to test
-     * whether its consumers have recovered.
-     */
+    /** During the backoff, the consumer group gets one message (a probe) per interval to test for recovery. */
     public static final long PROBE_INTERVAL_MILLIS = 10_000;
 
-    /**
-     * A consumer group that fails on every message gets only an occasional test message. To make its consumers take
-     * turns, a consumer that has already had a test message waits this much longer than the others.
-     */
+    /** The extra wait of a consumer that has already had a probe, so that consumers take turns. */
     private static final long REPROBE_DELAY_MILLIS = 1_000;
 
     private static final int PROBED_CONSUMERS_MAX = 256;
@@ -76,10 +64,7 @@ public final class FailingConsumerBackoff {
     /** The messages that have failed since the last success, up to {@link #FAILED_MESSAGES_MIN}. */
     private final Set<FailedMessage> failed = new HashSet<>();
 
-    /**
-     * The consumers that recently got a message to test whether their failing consumer group has recovered. Consumers
-     * take turns, so that one broken consumer does not get all test messages.
-     */
+    /** The recently probed consumers. They take turns, so that one broken consumer does not get all probes. */
     private final Set<String> probedConsumers = new HashSet<>();
 
     private boolean otherConsumerIsPolling;
@@ -99,10 +84,7 @@ public final class FailingConsumerBackoff {
         this.clock = clock;
     }
 
-    /**
-     * Records that a consumer failed to process a message. Call this only for failures that would normally count toward
-     * the message's limit of delivery attempts.
-     */
+    /** Call this only for failures that would normally count toward the limit on delivery attempts. */
     void failed(int queueId, long offset, DeliveryFailureKind end) {
         if (failed.isEmpty()) {
             firstFailureMillis = monotonicMillis.getAsLong();
@@ -158,18 +140,11 @@ public final class FailingConsumerBackoff {
         }
     }
 
-    /**
-     * Returns the backoff status as of the last call of {@link #isActive}, or empty if delivery is not slowed down.
-     * Thread-safe.
-     */
+    /** Returns the status as of the last {@link #isActive} call, or empty without a backoff. Thread-safe. */
     public Optional<BackoffStatus> status() {
         return status;
     }
 
-    /**
-     * Returns whether a consumer that polls during the backoff may now get one message, to test whether it has
-     * recovered.
-     */
     boolean mayProbe(String clientId) {
         boolean hadOne = probedConsumers.contains(clientId);
         otherConsumerIsPolling |= !hadOne;
@@ -204,18 +179,12 @@ public final class FailingConsumerBackoff {
         nextProbeMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;
     }
 
-    /**
-     * Records that a message selected for delivery was not sent after all. It may have been the occasional test message
-     * for a failing consumer group, so allow the next test immediately.
-     */
+    /** Allows the next probe immediately, because a selected message, possibly the probe, was not sent. */
     void cancelProbe() {
         nextProbeMillis = Math.min(nextProbeMillis, monotonicMillis.getAsLong() - REPROBE_DELAY_MILLIS);
     }
 
-    /**
-     * Returns the time until the failing consumer group may get its next test message; zero or negative if it may get
-     * one now.
-     */
+    /** Zero or negative if a probe is due. */
     long millisUntilProbe() {
         return nextProbeMillis - monotonicMillis.getAsLong();
     }

@@ -35,7 +35,6 @@ import java.util.function.LongPredicate;
  */
 final class FifoDeliveryScheduler {
 
-    /** The number of undelivered offsets that are initially cached for each message group. */
     static final int OFFSET_WINDOW_INITIAL_SIZE = 32;
 
     /** The maximum size of a refilled window. A response holds at most this many messages, too. */
@@ -199,7 +198,6 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    /** Returns whether there is enough memory to track more message groups (ordering keys). */
     boolean hasMemory() {
         return trackedGroupCount < TRACKED_GROUPS_MIN || !memory.isFull();
     }
@@ -283,10 +281,7 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    /**
-     * Forgets all message groups (ordering keys), so that the queue is searched again from its lowest unacknowledged
-     * offset. This is needed when a new consumer filter may match messages that were passed over before.
-     */
+    /** Forgets all message groups and rescans from the base offset, as a new filter may match skipped messages. */
     void reset(long base) {
         unclassifiedOffsets.addAll(groupsByInFlightOffset.keySet());
         groupsByInFlightOffset.clear();

@@ -17,7 +17,6 @@ final class FilterMatchOffsets {
 
     final MessageFilter filter;
 
-    /** Whether a worker thread is currently searching the queue for more messages that match this filter. */
     boolean scanning;
 
     private final MemoryCharge memory;
@@ -26,10 +25,7 @@ final class FilterMatchOffsets {
     private boolean dropped;
     private long startOffset;
     private long scanEndOffset;
-    /**
-     * The offset below which every message that matches the filter has been delivered at least once. Redeliveries of
-     * those messages are tracked elsewhere, in the lease table.
-     */
+    /** Every match below this offset has been delivered at least once. The lease table tracks redeliveries. */
     private long cursor;
 
     FilterMatchOffsets(MessageFilter filter, long startOffset, MemoryCharge memory) {
@@ -61,20 +57,14 @@ final class FilterMatchOffsets {
         cursor = offset + 1;
     }
 
-    /**
-     * Returns the lowest offset at or after {@code from} whose message matches the filter, or {@code limit} if there is
-     * no such offset below {@code limit}.
-     */
+    /** Returns the lowest matching offset in {@code [from, limit)}, or {@code limit} if there is none. */
     long nextMatch(long from, long limit) {
         return from < startOffset || filter.matchesAll()
                 ? Math.min(from, limit)
                 : Math.min(matchingOffsets.next(from).orElse(limit), limit);
     }
 
-    /**
-     * Returns the highest offset below {@code limit} whose message matches the filter and was never delivered. Uses
-     * binary search, because there may be millions of matches.
-     */
+    /** Finds the highest undelivered match below {@code limit} by binary search, as there may be millions. */
     OptionalLong newestUndelivered(QueueProgress progress, long limit) {
         OptionalLong newest = OptionalLong.empty();
         long low = Math.max(cursor, progress.nextOffset());
@@ -104,10 +94,7 @@ final class FilterMatchOffsets {
         }
     }
 
-    /**
-     * Forgets the leading matching offsets that are already acknowledged. This frees their memory even while an earlier
-     * message that does not match this filter is still unacknowledged.
-     */
+    /** Frees the leading acknowledged matches, even while an earlier non-matching message is unacknowledged. */
     void removeAcked(QueueProgress progress) {
         removeBelow(progress.baseOffset());
         if (!filter.matchesAll()) {
@@ -125,10 +112,7 @@ final class FilterMatchOffsets {
         }
     }
 
-    /**
-     * Returns the lowest offset that matches the filter and has not been forgotten yet, or the end of the scanned range
-     * if there is none.
-     */
+    /** Returns the lowest remembered match, or the end of the scanned range if there is none. */
     long lowestMatch() {
         return matchingOffsets.next(startOffset).orElse(scanEndOffset);
     }
@@ -145,10 +129,7 @@ final class FilterMatchOffsets {
         updateMemoryCharge();
     }
 
-    /**
-     * Frees the memory of all matching offsets, because no client uses the filter any more. The result of a scan that
-     * is still running will be ignored.
-     */
+    /** Frees all matches of a filter that is no longer used. The result of a running scan will be ignored. */
     void drop() {
         dropped = true;
         matchingOffsets.removeBelow(Long.MAX_VALUE);

@@ -29,10 +29,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private static final int MATCHES_MAX = 1024;
     private static final long BYTES_MAX = 4 << 20;
     private static final long FILTER_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /**
-     * How often the backlog is checked again against the consumer group's current message filters. This is polled
-     * because the set of filters can change without any event, for example when a client stops responding.
-     */
+    /** Filters are polled, because they can change without an event, as when a client stops responding. */
     private static final long REEVALUATE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -43,10 +40,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     private final String group;
     private final TopicView topic;
     private Optional<LeaderSubscriptions.ActiveSubscription> subscription = Optional.empty();
-    /**
-     * The message filters that currently apply to the consumer group; empty while the filter of some live client is
-     * unknown.
-     */
+    /** Empty while the filter of some live client is unknown. */
     private Optional<SubscriptionFilters.ActiveFilters> activeFilters = Optional.empty();
 
     private Set<MessageFilter> requestedFilters = Set.of();
@@ -93,10 +87,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
         return activeFilters;
     }
 
-    /**
-     * Schedules another check of the backlog against the consumer group's message filters. Each check schedules the
-     * next through {@link #activeFilters}, so the checks stop when there is no backlog left.
-     */
+    /** Each check schedules the next through {@link #activeFilters}, so checks stop when no backlog is left. */
     private void reevaluateSoon() {
         if (!scheduled) {
             scheduled = true;

@@ -58,10 +58,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
      */
     record GroupHashes(long minOffset, long firstOffset, List<Integer> hashes) {}
 
-    /**
-     * Reads the hash of each message's message group (ordering key) from the queue index, for a range of offsets. Must
-     * be called on a worker thread.
-     */
+    /** Reads from the queue index. Must be called on a worker thread. */
     GroupHashes readMessageGroupHashes(int topicId, int queueId, long from, long limit) {
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
@@ -101,10 +98,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
             this.bytesMax = bytesMax;
         }
 
-        /**
-         * Reads messages and tests them against the filter until the scan is complete or must wait for a disk read.
-         * Uses a loop instead of chained futures, because most reads complete immediately from memory.
-         */
+        /** Scans until done or a disk read is needed. Loops instead of chaining futures, as most reads hit memory. */
         void run() {
             while (!result.isDone()) {
                 while (candidates.isEmpty() && scannedOffset < limit && scannedOffset - start < SCAN_MESSAGES_MAX) {
@@ -133,10 +127,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
             }
         }
 
-        /**
-         * Continues the scan after an asynchronous read of messages. Exceptions are passed to the scan's result
-         * explicitly, because the future that calls this method would swallow them.
-         */
+        /** Continues after a read. Passes exceptions to the result, as the calling future would swallow them. */
         private void resume(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
             try {
                 readCandidate(messages, failure);

@@ -14,10 +14,7 @@ public final class InFlightReceiveResponses {
 
     private final Map<Long, LeasedBatch> byAttemptKey = new ConcurrentHashMap<>();
 
-    /**
-     * Registers a response that is about to be sent. If the client has retried its request, this replaces the response
-     * to the earlier try.
-     */
+    /** Registers a response that is about to be sent, replacing the response to an earlier try of the request. */
     public void add(LeasedBatch response) {
         if (response.attemptKey() != 0) {
             byAttemptKey.put(response.attemptKey(), response);

@@ -237,10 +237,7 @@ public final class LeaderSubscriptions {
     private State state = State.FOLLOWING;
     private long term;
     private long startMillis;
-    /**
-     * The time until which a new leader extends the renewable message leases that it has inherited. Consumers could not
-     * renew those leases during the leader election.
-     */
+    /** A new leader extends inherited renewable leases until this time, because the election prevented renewals. */
     private long graceEndMillis;
 
     private long nonceCounter;
@@ -737,10 +734,7 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /**
-     * Starts delivering to a consumer group that begins at the latest message, but only after its start offsets are
-     * committed. Otherwise the next leader could choose later start offsets and skip messages.
-     */
+    /** Waits for the commit, because the next leader could otherwise choose later offsets and skip messages. */
     private void openAfterStartOffsetsCommit(ActiveSubscription active) {
         replicator.onCommit(outcome -> {
             if (outcome.isDone()) {

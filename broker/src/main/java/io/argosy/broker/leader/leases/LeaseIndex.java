@@ -58,10 +58,7 @@ final class LeaseIndex {
         }
     }
 
-    /**
-     * Removes a message from the index. Must be called before the message's lease is replaced, because the index is
-     * keyed by fields of the lease.
-     */
+    /** Must be called before the message's lease is replaced, because the index is keyed by its fields. */
     void remove(UnackedMessage delivery) {
         Lease lease = delivery.lease;
         count--;
@@ -79,25 +76,18 @@ final class LeaseIndex {
         }
     }
 
-    /**
-     * Estimates the heap bytes of the failure reason that a consumer reported for a message. The text is held twice, in
-     * the leader's lease table and in the replicated state, usually at one byte per character.
-     */
+    /** The text is on the heap twice (lease table and replicated state), usually at one byte per character. */
     private static int failureTextBytes(Lease lease) {
         return lease.failure().isEmpty()
                 ? 0
                 : 2 * (STRING_OVERHEAD_BYTES + lease.failure().length());
     }
 
-    /**
-     * Removes a message from the index of running leases, because its lease has expired. The message is still counted,
-     * because its number of delivery attempts must be remembered.
-     */
+    /** Removes the running lease. The message is still counted, because its delivery attempts must be kept. */
     void onExpired(UnackedMessage delivery) {
         activeLeases.remove(delivery);
     }
 
-    /** Returns the message whose lease expired first, or empty if no lease has expired by {@code nowMillis}. */
     Optional<UnackedMessage> firstExpired(long nowMillis) {
         return activeLeases.isEmpty() || activeLeases.first().lease.visibleAtMillis() > nowMillis
                 ? Optional.empty()
@@ -110,18 +100,12 @@ final class LeaseIndex {
                 : OptionalLong.of(activeLeases.first().lease.visibleAtMillis());
     }
 
-    /**
-     * Returns the unacknowledged messages that were delivered in response to one receive request. The key identifies
-     * that request and its retries.
-     */
+    /** Returns the unacknowledged messages that were delivered for one receive request and its retries. */
     List<UnackedMessage> messagesOfAttempt(long attemptKey) {
         return List.copyOf(messagesByAttempt.getOrDefault(attemptKey, Set.of()));
     }
 
-    /**
-     * Returns the messages whose lease has not expired and that satisfy the predicate. The list is a copy, so the
-     * caller may change leases while it iterates.
-     */
+    /** Returns a copy, so the caller may change leases while it iterates. */
     List<UnackedMessage> unexpiredMessages(Predicate<UnackedMessage> chosen) {
         return activeLeases.stream().filter(chosen).toList();
     }
@@ -144,10 +128,7 @@ final class LeaseIndex {
         failureTextMemory.chargeTo(user);
     }
 
-    /**
-     * Returns whether the memory for tracking unacknowledged messages is exhausted, either in total or for the user
-     * that this consumer group's messages are charged to.
-     */
+    /** Returns whether the memory for unacknowledged messages is exhausted, in total or for the charged user. */
     boolean isFull() {
         return memory.isFull();
     }

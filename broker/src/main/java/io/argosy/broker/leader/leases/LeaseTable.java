@@ -55,10 +55,7 @@ public final class LeaseTable {
 
         boolean isLastAttempt(int attempt);
 
-        /**
-         * Starts moving a message to the dead-letter queue after its last delivery attempt has failed. The message
-         * stays hidden from consumers until {@link #onDlqMoveCompleted} reports that the move is done.
-         */
+        /** Starts dead-lettering the message, which stays hidden until {@link #onDlqMoveCompleted}. */
         void onAttemptsExhausted(GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
@@ -193,7 +190,6 @@ public final class LeaseTable {
         return index.isFull();
     }
 
-    /** Returns whether the memory for tracking out-of-order acknowledgements is exhausted. */
     boolean isAckMemoryFull() {
         return ackTrackingMemory.isFull();
     }
@@ -618,10 +614,7 @@ public final class LeaseTable {
         }
     }
 
-    /**
-     * Marks a message as acknowledged after an atomic send (a combined publish and acknowledge) has committed. Does
-     * nothing if the consumer group's offsets were reset after the message was delivered.
-     */
+    /** Acknowledges a message after an atomic send has committed, unless offsets were reset since its delivery. */
     public void markAcked(ReceiptHandle handle) {
         QueueDeliveryState queue = queue(handle.queueId());
         if (handle.nonce() >= Math.max(minHandleNonce, queue.progress.minValidNonce())) {
@@ -643,10 +636,7 @@ public final class LeaseTable {
         listener.checkQueue(queue);
     }
 
-    /**
-     * Acknowledges a message without delivering it, because an operator re-published it from a dead-letter queue for
-     * another consumer group only. This counts as neither a successful nor a failed delivery.
-     */
+    /** Acknowledges, undelivered, a message redriven for another group. Counts as neither success nor failure. */
     public void skip(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         if (!queue.progress.isAcked(offset)) {
@@ -722,7 +712,6 @@ public final class LeaseTable {
         index.remove(delivery);
     }
 
-    /** Stops tracking a delivered message, for example because it was acknowledged, skipped or deleted. */
     void removeMessage(UnackedMessage delivery) {
         untrack(delivery);
         delivery.queue.deliveries.remove(delivery.offset);

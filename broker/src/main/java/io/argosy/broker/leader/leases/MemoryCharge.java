@@ -29,18 +29,12 @@ final class MemoryCharge {
         account = next;
     }
 
-    /**
-     * Returns whether the leader's memory limit for this kind of data is reached. The caller may then track only a
-     * small, fixed amount of such data.
-     */
+    /** While this kind of data is at its memory limit, the caller may track only a small, fixed amount of it. */
     boolean isFull() {
         return account.isFull();
     }
 
-    /**
-     * Counts additional bytes against the leader's memory limit. This always succeeds, even beyond the limit, because
-     * the bytes are already allocated. Callers check {@link #isFull} before they allocate.
-     */
+    /** Succeeds even beyond the limit, as the bytes are already allocated. Check {@link #isFull} beforehand. */
     void charge(long more) {
         if (!closed && more != 0) {
             bytes += more;

@@ -28,10 +28,7 @@ public final class OfflineFilterBacklogCounter {
     /** Counting of a filter's backlog stops once this many matching messages are found. */
     private static final int COUNTED_MESSAGES_MAX = 10_000;
 
-    /**
-     * The maximum number of queue scans for one operator request, for all filters together. Each scan reads a few
-     * megabytes at most.
-     */
+    /** Per operator request, for all filters together. Each scan reads a few megabytes at most. */
     private static final int SCANS_MAX = 64;
 
     private static final int MATCHES_MAX = 1024;

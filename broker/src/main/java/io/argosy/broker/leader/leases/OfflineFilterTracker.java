@@ -31,10 +31,7 @@ final class OfflineFilterTracker {
 
     private static final long RETRY_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
-    /**
-     * A message filter expires a configured period after its last use. While the filter is in use, its "last used" time
-     * is replicated this many times per period.
-     */
+    /** How many times per retention period the "last used" time of a filter in use is replicated. */
     private static final int REFRESHES_PER_PERIOD = 24;
 
     private static final long REFRESH_MILLIS_MIN = TimeUnit.SECONDS.toMillis(10);
@@ -43,10 +40,7 @@ final class OfflineFilterTracker {
     private final int topicId;
     private final LeaseContext context;
 
-    /**
-     * The time when this leader last saw each message filter in use. An entry is removed once it is certain that no
-     * client uses the filter.
-     */
+    /** As seen by this leader. An entry is removed once it is certain that no client uses the filter. */
     private final Map<MessageFilter, Long> lastUsedMillis = new HashMap<>();
     /** For each message filter, the time of its last use, if that time has not been replicated yet. */
     private final Map<MessageFilter, Long> unreplicatedUses = new HashMap<>();
@@ -73,10 +67,7 @@ final class OfflineFilterTracker {
         return nowMillis - usedMillis >= keepMillis + refreshMillis(keepMillis);
     }
 
-    /**
-     * Returns how often the time of last use is replicated for a message filter that is in use. With the default value
-     * of {@code keepMillis}, this is once an hour.
-     */
+    /** Returns how often a filter's time of last use is replicated: once an hour by default. */
     private static long refreshMillis(long keepMillis) {
         return Math.max(keepMillis / REFRESHES_PER_PERIOD, REFRESH_MILLIS_MIN);
     }
@@ -125,10 +116,7 @@ final class OfflineFilterTracker {
         return absent;
     }
 
-    /**
-     * Returns each of the consumer group's stored message filters with the time when a consumer last used it, according
-     * to the replicated state.
-     */
+    /** Returns the consumer group's filters in the replicated state, each with its time of last use. */
     private Map<MessageFilter, Long> storedFilters() {
         Map<MessageFilter, Long> stored = new HashMap<>();
         for (RetainedFilter kept : context.groupTable().retainedFilters(group, topicId)) {
@@ -162,10 +150,7 @@ final class OfflineFilterTracker {
         return new RetainedFilter(filter.isSqlFilter(), filter.expression(), usedMillis);
     }
 
-    /**
-     * Parses a message filter from the replicated state. Returns empty if this broker version considers the expression
-     * invalid, in which case no client can be using it either.
-     */
+    /** Empty if this broker version considers the expression invalid, so that no client can be using it either. */
     static Optional<MessageFilter> parse(RetainedFilter kept) {
         try {
             return Optional.of(

@@ -14,16 +14,10 @@ import java.util.function.LongPredicate;
  */
 final class PoisonMessageDetector {
 
-    /**
-     * The number of failed deliveries with an unclear cause after which a message is suspected of crashing its
-     * consumers. One such failure may be chance, so it does not yet restrict how the message is redelivered.
-     */
+    /** This many failures with an unclear cause make a message a suspect. A single one may be chance. */
     private static final int SUSPECT_FAILURES_MIN = 2;
 
-    /**
-     * Ranks the messages that are suspected of crashing consumers. The one with the most failed delivery attempts is
-     * the likeliest cause, so it is tested first while the others wait.
-     */
+    /** The suspect with the most failed attempts is the likeliest cause, so it is tested while the others wait. */
     private static final Comparator<UnackedMessage> BY_SUSPICION = Comparator.comparingInt(
                     (UnackedMessage delivery) -> delivery.lease.attempt())
             .thenComparing(delivery -> -delivery.offset);
@@ -45,17 +39,13 @@ final class PoisonMessageDetector {
         }
     }
 
-    /** Stops suspecting a message of crashing consumers, because it was acknowledged, skipped or deleted. */
     void removeSuspect(UnackedMessage delivery) {
         if (isSuspect(delivery)) {
             suspects.remove(delivery);
         }
     }
 
-    /**
-     * Returns the next message to redeliver to this consumer from among those that are suspected of crashing consumers.
-     * Returns empty if there is none, or if the consumer is still being tested with another one.
-     */
+    /** Empty if there is no suspect to redeliver, or if the consumer is still being tested with another one. */
     Optional<UnackedMessage> nextSuspect(String clientId, LongPredicate wanted) {
         if (suspects.isEmpty() || consumers.isInPoisonProbe(clientId)) {
             return Optional.empty();

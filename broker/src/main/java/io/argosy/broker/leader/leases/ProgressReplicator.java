@@ -30,16 +30,10 @@ public final class ProgressReplicator {
     private static final Outcome<?> DONE = new Outcome.Done<>(true);
     public static final Outcome<?> NOT_LEADER = new Outcome.NotLeader<>(Optional.empty());
 
-    /**
-     * The maximum number of consumer progress changes in one Raft log entry. At no more than about 100 bytes each, they
-     * stay far below the entry size limit.
-     */
+    /** At no more than about 100 bytes each, this many changes stay far below the entry size limit. */
     private static final int CHANGES_PER_ENTRY = 20_000;
 
-    /**
-     * A log entry holds a limited number of progress changes. A change that includes a consumer's error text counts as
-     * this many, because the text can be up to 900 bytes long.
-     */
+    /** A change with an error text counts as this many changes, because the text can have up to 900 bytes. */
     private static final int FAILURE_TEXT_CHANGE_WEIGHT = 10;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -63,18 +57,12 @@ public final class ProgressReplicator {
         this.clock = clock;
     }
 
-    /**
-     * Sets the listener that runs when a log entry with consumer progress may not have been committed. The leader's
-     * in-memory state may then differ from the replicated state.
-     */
+    /** Sets the listener for an uncertain commit, after which memory may differ from the replicated state. */
     public void onCommitUncertain(Runnable listener) {
         onCommitUncertain = listener;
     }
 
-    /**
-     * Queues a change of consumer progress for replication within {@link ConsumeConfig#LEASE_REPLICATION_LINGER}, so that it can be
-     * batched with others. If a log entry is proposed sooner, it includes this change.
-     */
+    /** Queues a change for the next entry, proposed within {@link ConsumeConfig#LEASE_REPLICATION_LINGER}. */
     public void enqueue(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
         startLingerTimer();
@@ -85,10 +73,7 @@ public final class ProgressReplicator {
         startLingerTimer();
     }
 
-    /**
-     * Queues a change of consumer progress for replication without a batching delay. It is proposed as soon as no other
-     * log entry with such changes is in flight.
-     */
+    /** Queues a change that is proposed as soon as no other progress entry is in flight. */
     public void enqueueUrgently(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
         urgent = true;
@@ -123,10 +108,7 @@ public final class ProgressReplicator {
         pendingListeners.add(listener);
     }
 
-    /**
-     * Returns the retryable error for consumer requests that arrive while too many progress changes are waiting to be
-     * replicated (see {@link #isOverloaded}).
-     */
+    /** Returns the retryable error for requests that arrive while {@link #isOverloaded} is true. */
     public static BrokerError overloadError() {
         return BrokerError.retryLater("too many changes are waiting to be replicated");
     }
@@ -145,10 +127,7 @@ public final class ProgressReplicator {
         }
     }
 
-    /**
-     * Discards the consumer progress changes that have not been proposed yet, because this replica is no longer the
-     * leader.
-     */
+    /** Discards the unproposed changes after a loss of leadership. */
     void discardPending() {
         pendingChanges = new ArrayList<>();
         pendingGroups = new LinkedHashSet<>();
@@ -159,10 +138,7 @@ public final class ProgressReplicator {
         takeCallbacks().forEach(callback -> callback.accept(NOT_LEADER));
     }
 
-    /**
-     * Runs the action once no log entry with consumer progress is in flight. A re-elected leader uses this to wait
-     * until the outcome of its proposal from an earlier term is known.
-     */
+    /** Runs the action once no progress entry is in flight, so a re-elected leader can await its old proposal. */
     void whenIdle(Runnable action) {
         if (inFlight.isEmpty()) {
             action.run();
@@ -205,7 +181,6 @@ public final class ProgressReplicator {
         send(entry);
     }
 
-    /** Returns how many progress changes from the start of the list fit in one Raft log entry. */
     private static int countThatFits(List<QueueChange> changes) {
         int count = 0;
         for (int weight = 0; weight < CHANGES_PER_ENTRY && count < changes.size(); count++) {

@@ -30,10 +30,7 @@ public final class PushLeaseAdjuster {
      */
     static final Duration UNCONFIRMED_PERIOD = Duration.ofSeconds(90);
 
-    /**
-     * If the response that carried a message to a push consumer may have been lost, the message is redelivered unless
-     * it is acknowledged within this time.
-     */
+    /** The time to acknowledge a message whose response to a push consumer may have been lost. */
     static final Duration SHORTENED_LEASE = Duration.ofSeconds(30);
 
     private final LeaseTable leases;
@@ -103,10 +100,7 @@ public final class PushLeaseAdjuster {
                         known -> known.lease.receiptHandleNonce(), known -> known.leasedNanos, Math::max));
     }
 
-    /**
-     * Restores the send times of recently delivered messages after the lease table was rebuilt within the same Raft
-     * term. The argument is the result of {@link #deliveryNanos} for the previous table.
-     */
+    /** Restores the previous lease table's {@link #deliveryNanos} after a rebuild within the same Raft term. */
     void restoreDeliveryNanos(Map<Long, Long> nanosByNonce) {
         index.unexpiredMessages(known -> known.lease.isUnconfirmed())
                 .forEach(known -> known.leasedNanos =
@@ -162,10 +156,7 @@ public final class PushLeaseAdjuster {
         }
     }
 
-    /**
-     * Extends renewable leases when a test advances the clock, because their consumers would have renewed them during
-     * that time.
-     */
+    /** Extends renewable leases when a test advances the clock, as their consumers would have done meanwhile. */
     void advanceTime(Duration time) {
         index.unexpiredMessages(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
                 .forEach(known -> leases.lease(

@@ -18,19 +18,12 @@ public final class QueueDeliveryState {
     public final GroupQueueKey key;
     final QueueProgress progress;
     final NavigableMap<Long, UnackedMessage> deliveries = new TreeMap<>();
-    /** The messages that are waiting for redelivery. */
     final NavigableMap<Long, UnackedMessage> redeliverable = new TreeMap<>();
 
-    /**
-     * The offset of the message that was last redelivered to test whether a failing consumer group has recovered (see
-     * {@link FailingConsumerBackoff}).
-     */
+    /** The offset that was last redelivered as a probe of {@link FailingConsumerBackoff}. */
     long lastProbedOffset = -1;
 
-    /**
-     * The offset of the queue's newest message, if it was just delivered to test whether a failing consumer group has
-     * recovered; otherwise -1.
-     */
+    /** The queue's newest offset, if it was just delivered as a backoff probe; otherwise -1. */
     long probedOffset = -1;
 
     final PoisonMessageDetector poison;
@@ -38,10 +31,7 @@ public final class QueueDeliveryState {
     long endOffset;
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean inReadyQueues;
-    /**
-     * Messages that match no consumer's filter are skipped, and this is the offset up to which that has been done. The
-     * offset is reset when the consumer group's filters change, which {@link #generation} detects.
-     */
+    /** Messages matching no filter were skipped up to this offset. Reset when {@link #generation} changes. */
     long filteredUpTo;
 
     int generation;
@@ -53,15 +43,9 @@ public final class QueueDeliveryState {
     long deferredEndOffset;
 
     List<FilterMatchOffsets> onlineFilterMatches = List.of();
-    /**
-     * The queue's lowest unacknowledged offset when the last search for filter matches started. This prevents a second
-     * search from the same offset.
-     */
+    /** The base offset when the last filter scan started. Prevents a second scan from the same offset. */
     long lastFilterScanOffset = -1;
-    /**
-     * The bytes currently charged to the leader's memory limit for this queue's out-of-order acknowledgements (those
-     * after the first unacknowledged offset).
-     */
+    /** The bytes charged to the leader's memory limit for acknowledgements above the base offset. */
     long ackTrackingBytes;
     /** The scheduler that delivers messages with the same ordering key in order; empty unless the topic is FIFO. */
     final Optional<FifoDeliveryScheduler> fifoScheduler;
@@ -83,10 +67,7 @@ public final class QueueDeliveryState {
                 : Optional.empty();
     }
 
-    /**
-     * Returns whether the message is set aside because it matches no connected consumer's filter. Such a message does
-     * not block later messages with the same ordering key.
-     */
+    /** A deferred message matches no connected consumer's filter, and does not block its message group. */
     private boolean isDeferred(long offset) {
         if (offset >= deferredEndOffset) {
             return false;
@@ -99,20 +80,14 @@ public final class QueueDeliveryState {
         return true;
     }
 
-    /**
-     * Returns whether messages that were set aside must be tested against this filter. They were set aside because they
-     * matched no connected consumer's filter, but a new filter may match them.
-     */
+    /** Returns whether the deferred messages must be tested against this filter, which may be new. */
     boolean isDeferredFor(MessageFilter filter) {
         return deferredEndOffset > 0
                 && onlineFilterMatches.stream()
                         .noneMatch(matches -> matches.filter.equals(filter) && !matches.isDropped());
     }
 
-    /**
-     * Makes the messages that were set aside, because no connected consumer's filter matched them, eligible for
-     * delivery again. Call this when a new filter may match them.
-     */
+    /** Makes the deferred messages deliverable again. Call this when a new filter may match them. */
     void restoreDeferred() {
         if (deferredEndOffset > 0) {
             deferredEndOffset = 0;

@@ -33,10 +33,7 @@ public interface QueueMessageSource extends QueueOffsetRanges {
      */
     long visitTagHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
-    /**
-     * Like {@link #visitTagHashes}, but passes the visitor the hash of each message's message group (ordering key) instead of its
-     * tag hash.
-     */
+    /** Like {@link #visitTagHashes}, but for message group hashes. */
     long visitMessageGroupHashes(int topicId, int queueId, long offset, int messagesMax, HashVisitor visitor);
 
     static QueueMessageSource of(QueueIndex index, QueueReader reader) {

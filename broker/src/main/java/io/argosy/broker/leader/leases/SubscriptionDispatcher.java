@@ -113,7 +113,6 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         checkQueue(queue);
     }
 
-    /** Records the new end offset of a queue. */
     void onAppended(int queueId, long end, IntToLongFunction startOf) {
         QueueDeliveryState queue = leases.queue(queueId);
         if (end > queue.endOffset) {
@@ -157,7 +156,6 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return !readyQueues.isEmpty();
     }
 
-    /** Returns whether any member of the consumer group uses a message filter. */
     boolean hasFilters() {
         return filters.hasFilters();
     }
@@ -175,7 +173,6 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 "the leader's memory for the in-flight messages of all groups is exhausted, or the user's share of it"),
         BACKLOG_MEMORY("the leader has no memory left to track the messages that follow unacknowledged ones");
 
-        /** The text that describes this reason in the broker's warning that delivery to a consumer group is stalled. */
         final String reason;
 
         StallReason(String reason) {
@@ -248,10 +245,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /**
-     * Selects at most one message to test whether a consumer group that fails on every message has recovered. Prefers a
-     * message that was never delivered, because a few poison messages would otherwise be retried forever.
-     */
+    /** Leases at most one backoff probe. Prefers a new message, or poison messages would be retried forever. */
     private LeasedBatch leaseProbe(LeaseRequest request) {
         if (!backoff.mayProbe(request.clientId)) {
             return new LeasedBatch(false);

@@ -36,10 +36,7 @@ final class SubscriptionFilters {
             offline = orderedCopy(offline);
         }
 
-        /**
-         * Returns an unmodifiable copy of the set with the same iteration order. {@link Set#copyOf} is not used,
-         * because its order differs from one JVM run to the next.
-         */
+        /** Returns an unmodifiable copy. Avoids {@link Set#copyOf}, whose order differs between JVM runs. */
         private static Set<MessageFilter> orderedCopy(Set<MessageFilter> filters) {
             return filters.isEmpty() ? Set.of() : Collections.unmodifiableSet(new LinkedHashSet<>(filters));
         }
@@ -59,28 +56,18 @@ final class SubscriptionFilters {
          */
         Optional<ActiveFilters> activeFilters(Collection<MessageFilter> filterByClient);
 
-        /** Records that a client of the consumer group subscribes to all messages of the topic, without a filter. */
         void onUnfilteredSubscription();
 
-        /**
-         * Searches the queue for more messages that match a filter, from where the last search ended up to offset
-         * {@code limit}. The result is passed asynchronously to {@link SubscriptionDispatcher#onScanned}.
-         */
+        /** Scans on up to {@code limit}. Reports asynchronously to {@link SubscriptionDispatcher#onScanned}. */
         void scan(int queueId, FilterMatchOffsets matches, long limit);
 
-        /**
-         * Looks up the message group (ordering key) of each message in an offset range. The result is passed
-         * asynchronously to {@link SubscriptionDispatcher#onGroupsScanned}.
-         */
+        /** Reports the range's message groups asynchronously to {@link SubscriptionDispatcher#onGroupsScanned}. */
         void scanMessageGroups(int queueId, long from, long limit);
 
         /** Reports that a message is skipped instead of redelivered, because no filter matches it any more. */
         void onDropped(int queueId, long offset);
 
-        /**
-         * Reports that messages below offset {@code before} were skipped for lack of memory. They had been kept only
-         * because they match the filters of consumers that have left.
-         */
+        /** Reports that messages below the offset, kept for departed consumers, were skipped for lack of memory. */
         void onEvicted(int queueId, long before);
     }
 
@@ -97,10 +84,7 @@ final class SubscriptionFilters {
             return scannedUpTo(online);
         }
 
-        /**
-         * Returns the offset up to which the queue has been scanned for all filters, including those of departed
-         * consumers.
-         */
+        /** Returns the offset up to which all filters are scanned, including those of departed consumers. */
         long scannedUpTo() {
             return Math.min(scannedUpTo(online), scannedUpTo(offline));
         }
@@ -133,10 +117,7 @@ final class SubscriptionFilters {
         }
     }
 
-    /**
-     * The search for messages that match a filter can always run this many offsets ahead of the first unacknowledged
-     * match. That holds even if the leader's memory for search results is exhausted.
-     */
+    /** A scan may run this many offsets past the first unacknowledged match, even if its memory is exhausted. */
     private static final int SCAN_SPAN_MIN = 65_536;
 
     private final FilterEnvironment environment;
@@ -154,10 +135,7 @@ final class SubscriptionFilters {
 
     private ActiveFilters evaluatedFilters = new ActiveFilters(Set.of(), Set.of());
     private int filteringClientCount;
-    /**
-     * A counter that is incremented whenever the consumer group's set of message filters changes. Each queue's backlog
-     * is then checked against the new filters.
-     */
+    /** Incremented whenever the set of filters changes, so that each queue's backlog is checked again. */
     private int generation = 1;
 
     SubscriptionFilters(FilterEnvironment environment, MemoryCharge memory) {
@@ -165,7 +143,6 @@ final class SubscriptionFilters {
         this.memory = memory;
     }
 
-    /** Returns whether any client uses a filter. */
     boolean hasFilters() {
         return filteringClientCount > 0;
     }

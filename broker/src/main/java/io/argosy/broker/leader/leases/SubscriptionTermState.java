@@ -10,22 +10,13 @@ import java.util.Map;
  */
 final class SubscriptionTermState {
 
-    /**
-     * Slows down delivery while the consumer group fails on every message. Any thread may read its status, whereas the
-     * other fields of this class are used only on the event loop.
-     */
+    /** Any thread may read its status, whereas the other fields are used only on the event loop. */
     final FailingConsumerBackoff backoff;
 
-    /**
-     * The send times of recently delivered messages (see {@link PushLeaseAdjuster#deliveryNanos}), saved here while the
-     * consumer group's lease table is being rebuilt. Empty at all other times.
-     */
+    /** Holds {@link PushLeaseAdjuster#deliveryNanos} while the lease table is rebuilt; otherwise empty. */
     final Map<Long, Long> deliveryNanos = new HashMap<>();
 
-    /**
-     * Whether this leader has already adjusted the expiry times of the message leases that it inherited from earlier
-     * leaders. That must happen only once per term.
-     */
+    /** Whether the expiry times of inherited leases were adjusted, which must happen only once per term. */
     boolean leasesAdjusted;
 
     SubscriptionTermState(FailingConsumerBackoff backoff) {

@@ -21,16 +21,10 @@ final class UnackedMessage {
     final long offset;
     Lease lease;
     State state = State.IN_FLIGHT;
-    /**
-     * Why the last delivery attempt of this message failed. This is not replicated. A new leader assumes a negative
-     * acknowledgement if the lease has an error text, and otherwise a timeout.
-     */
+    /** Of the last attempt. Not replicated: a new leader assumes a nack given an error text, else a timeout. */
     DeliveryFailureKind failureKind;
 
-    /**
-     * Whether the consumer may never have received this message, because a connection ended or the leader changed after
-     * it was sent. If so, the expiry of its lease is not blamed on the message.
-     */
+    /** Set if a connection ended or the leader changed after sending. Expiry is then not blamed on the message. */
     boolean maybeUndelivered;
 
     /** The time, on the monotonic clock, when this message's lease was granted or last changed. */
@@ -39,10 +33,7 @@ final class UnackedMessage {
     /** How many times the consumer has retried the receive request that delivered this message. */
     int resends;
 
-    /**
-     * The number of failed deliveries that were not this message's fault, such as a lost response. They do not count
-     * toward the limit on delivery attempts.
-     */
+    /** Failures that were not the message's fault, such as a lost response. They do not count as attempts. */
     int excusedFailures;
 
     UnackedMessage(QueueDeliveryState queue, long offset, Lease lease) {

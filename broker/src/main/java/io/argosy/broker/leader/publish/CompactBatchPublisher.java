@@ -49,16 +49,10 @@ public record CompactBatchPublisher(
         InstantSource clock)
         implements BatchPublisher {
 
-    /**
-     * The size limit for a batch of FIFO messages after it is expanded into individually encoded messages. Pull
-     * consumers receive the batch in that larger form, and it must fit in one response.
-     */
+    /** Pull consumers receive a FIFO batch as individually encoded messages, which must fit in one response. */
     private static final int EXPANDED_BYTES_MAX = 8 << 20;
 
-    /**
-     * The maximum length of the producer's host name in a batch of transactional or delayed messages. It is limited
-     * because each message gets its own copy of the name. DNS names are never longer.
-     */
+    /** Limited because each pending message gets a copy of the producer's host name. DNS names are never longer. */
     private static final int HOST_BYTES_MAX = 255;
 
     /** The minimum number of batches in a request for combining them into one log entry. Fewer gain little. */

@@ -13,7 +13,6 @@ import java.util.Optional;
 /** One message of a send request: its location in the request's bytes, and the result of publishing it. */
 final class IncomingMessage {
 
-    /** The index of the message in its request. */
     final int indexInRequest;
 
     final String topicName;
@@ -28,40 +27,23 @@ final class IncomingMessage {
     /** The ID of the message's topic. It is set only for an atomic send, whose messages can go to several topics. */
     int topicId;
 
-    /**
-     * The message's queue. Initially this is the queue that the client requested, which may not exist. The broker later
-     * replaces it with the queue that it assigns.
-     */
+    /** Initially the requested queue, which may not exist; later the queue that the broker assigns. */
     int queueId;
 
-    /**
-     * When the message may be delivered: at a given time for a delayed message, or on commit for a transactional
-     * message. Empty for immediate delivery.
-     */
+    /** The delivery time or the commit that the message waits for; empty for immediate delivery. */
     Optional<PendingReleaseCondition> condition;
 
-    /** The reason why the message was rejected; empty if it is accepted. */
     Optional<BrokerError> error;
 
-    /** The queue offset of the stored message. */
     long offset;
 
-    /**
-     * The numeric ID of the message's topic. It is embedded in the message ID that the broker returns to producers that
-     * use RocketMQ's remoting protocol.
-     */
+    /** The topic ID, which is embedded in the message ID returned to remoting producers. */
     int topicNumber;
 
-    /**
-     * The token with which the producer can cancel the message before it is delivered; present only for a delayed
-     * message.
-     */
+    /** Present only for a delayed message. */
     Optional<String> recallHandle = Optional.empty();
 
-    /**
-     * The ID with which the producer commits or rolls back a transactional message. Empty for other messages; the
-     * response then reports the message ID instead.
-     */
+    /** Only for transactional messages. For others, the response reports the message ID instead. */
     Optional<String> transactionId = Optional.empty();
 
     /**

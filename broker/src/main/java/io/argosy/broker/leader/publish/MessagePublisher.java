@@ -199,10 +199,7 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        /**
-         * Returns an error if a RocketMQ remoting producer chose a queue that does not exist. The message is not
-         * redirected to another queue, because the producer may rely on its choice for ordering.
-         */
+        /** A remoting producer's message is rejected, not redirected, because ordering may rely on the chosen queue. */
         private Optional<BrokerError> checkQueueExists(IncomingMessage message, TopicView topic) {
             return senderId == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()

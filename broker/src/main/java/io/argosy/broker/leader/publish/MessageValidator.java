@@ -21,10 +21,7 @@ final class MessageValidator {
     static final int BODY_BYTES_MAX = 4 << 20;
     static final int MESSAGE_GROUP_BYTES_MAX = 63;
 
-    /**
-     * The maximum length of a message ID. RocketMQ gRPC clients send IDs of 34 bytes, so this limit only rejects
-     * unreasonable values.
-     */
+    /** RocketMQ gRPC clients send IDs of 34 bytes, so this limit only rejects unreasonable values. */
     static final int MESSAGE_ID_BYTES_MAX = 255;
 
     private MessageValidator() {}
@@ -58,10 +55,7 @@ final class MessageValidator {
         return (long) message.userPropertyBytes() + message.tagLength() + message.keyBytes();
     }
 
-    /**
-     * Validates a message's tag, keys, user properties and message group (ordering key), and returns the error for the
-     * first rule that is violated.
-     */
+    /** Validates the tag, keys, user properties and message group, and returns the first error. */
     static Optional<BrokerError> checkAttributes(ProtoMessageValidator message) {
         return checkTag(message)
                 .or(() -> checkKeys(message, MessageAttributeRules::checkKey))
@@ -176,10 +170,7 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    /**
-     * Returns an error if a FIFO topic gets a message without an ordering key (message group), or another topic gets a
-     * message with one.
-     */
+    /** A message must have a message group if and only if its topic is FIFO. */
     static Optional<BrokerError> typeMismatch(boolean hasGroup, TopicView topic) {
         if (hasGroup == topic.isFifo()) {
             return Optional.empty();
@@ -205,10 +196,7 @@ final class MessageValidator {
         };
     }
 
-    /**
-     * Returns whether the UTF-8 text is empty or only whitespace. Looks at the first byte before decoding, because
-     * almost every text begins with a printable ASCII character and then needs no decoding.
-     */
+    /** Checks the first byte before decoding the UTF-8, because almost every text starts with printable ASCII. */
     private static boolean isBlank(ByteBuffer bytes, int position, int length) {
         return length == 0
                 || ((bytes.get(position) <= ' ')

@@ -36,10 +36,7 @@ import java.util.function.Consumer;
  */
 public final class PublishTopicResolver {
 
-    /**
-     * The maximum number of consumer groups whose start offsets are set when a topic is auto-created. Creating the
-     * topic writes one row per consumer group and queue, so this bounds the cost.
-     */
+    /** Bounds the cost of auto-creating a topic, which writes a start offset per consumer group and queue. */
     private static final int CONSUMER_GROUPS_MAX = 1000;
 
     private final CommandProposer proposer;

@@ -19,10 +19,7 @@ final class RecreatedTopicDetector {
     private static final int TOPICS_MAX = 1000;
 
     private final InstantSource clock;
-    /**
-     * The deletion time by topic name. Access synchronizes on the map, because the applier thread writes it and any
-     * thread may read it.
-     */
+    /** Guarded by itself, because the applier thread writes it and any thread may read it. */
     private final Map<String, Long> deletionMillisByTopic = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 

@@ -36,16 +36,10 @@ final class SendBatcher {
     /** The size limit of a log entry that combines several sends. A single send may exceed it. */
     static final int ENTRY_BYTES = 256 << 10;
 
-    /**
-     * The limit on the total bytes of all sends that wait to be batched. Above it, sends are proposed immediately, and
-     * the log's own limits reject the excess.
-     */
+    /** Above this total, sends are proposed immediately, and the log's own limits reject the excess. */
     static final int BUFFERED_BYTES_MAX = 8 << 20;
 
-    /**
-     * The estimated heap overhead of each message that waits to be batched. This overhead counts toward the size limit
-     * of a log entry, and so also limits the number of messages in an entry.
-     */
+    /** The estimated heap overhead per message. It counts toward an entry's size, and so limits its messages. */
     private static final int OVERHEAD_BYTES = 512;
 
     /**
@@ -129,18 +123,12 @@ final class SendBatcher {
 
         private final BatchQueueKey key;
         private final SerialRunner runner = new SerialRunner(SendBatcher.this, this::nextStep);
-        /**
-         * The batches of sends that are not proposed yet, one per future log entry. Only the last batch accepts more
-         * sends.
-         */
+        /** The entries that are not proposed yet. Only the last one accepts more sends. */
         private final Deque<PendingEntry> queuedEntries = new ArrayDeque<>(2);
 
         private int inFlight;
 
-        /**
-         * Whether a log entry failed because this replica lost its leadership. The waiting sends then fail too, so that
-         * they cannot overtake the retry of the failed sends.
-         */
+        /** Once an entry fails for lost leadership, waiting sends fail too, so they cannot overtake its retry. */
         private boolean leadershipLost;
 
         BatchQueue(BatchQueueKey key) {

@@ -19,22 +19,13 @@ final class CreationQuotaCounter {
     /** @param countedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount} */
     private record Reservation(long countedAmount, long requestedAmount, long reservedAtNanos) {}
 
-    /**
-     * The minimum interval between recounts of a user's existing topics or consumer groups. A recount scans all topics
-     * and consumer groups, so it is too expensive to run for every rejected request.
-     */
+    /** The minimum interval between recounts. Scanning all topics and groups on each rejection costs too much. */
     static final long RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * How long a topic or consumer group that is about to be created counts toward the quota. If it does not exist
-     * after this time, its creation is assumed to have failed or been skipped.
-     */
+    /** If a reserved resource does not exist after this time, its creation presumably failed or was skipped. */
     static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /**
-     * The names of the topics or consumer groups that are about to be created, each with the time when its creation was
-     * last requested. These names count toward the quota as if they already existed.
-     */
+    /** The resources about to be created, with the time of the last request. They count toward the quota. */
     private final Map<String, Reservation> reservations = new ConcurrentHashMap<>();
 
     /** Whether a resource was deleted since the last recount. */

@@ -146,18 +146,12 @@ public record CreationQuotas(
                 || authorizer.table().allows(user, AccessPermission.to(use, manage.resource(), manage.name()));
     }
 
-    /**
-     * Returns the resource that counts toward the quota. As in permission checks, a retry or dead-letter topic counts
-     * as its consumer group.
-     */
+    /** As in permission checks, a retry or dead-letter topic counts as its consumer group. */
     private static AccessPermission quotaResource(Resource resource, String name) {
         return AccessPermission.to(Action.MANAGE, resource, name);
     }
 
-    /**
-     * Returns whether the resource would be created. An invalid name does not count, because validation rejects it
-     * later with a specific error.
-     */
+    /** An invalid name does not count as new, because validation rejects it later with a specific error. */
     private boolean isNew(AccessPermission counted) {
         return counted.resource() == Resource.TOPIC ? isNewTopic(counted.name()) : isNewGroup(counted.name());
     }

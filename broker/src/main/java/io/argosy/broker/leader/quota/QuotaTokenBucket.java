@@ -16,9 +16,7 @@ final class QuotaTokenBucket {
 
     private final double tokensPerNano;
 
-    /**
-     * The time by which all tokens that were taken so far will have been refilled. New requests must wait until then.
-     */
+    /** When all tokens taken so far will have been refilled. New requests must wait until then. */
     private long debtEndNanos;
 
     QuotaTokenBucket(long perSecond, long nowNanos) {

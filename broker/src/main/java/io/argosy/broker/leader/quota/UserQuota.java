@@ -53,18 +53,12 @@ public final class UserQuota {
         return limits.getOrDefault(quota, 0L);
     }
 
-    /**
-     * Returns the counter of the user's topics for {@link Quota#TOPICS}, or of the user's consumer groups for
-     * {@link Quota#GROUPS}.
-     */
+    /** Returns the counter for {@link Quota#TOPICS} or {@link Quota#GROUPS}. */
     CreationQuotaCounter creationCounter(Quota quota) {
         return quota == Quota.TOPICS ? topics : groups;
     }
 
-    /**
-     * Returns the error for a new topic or consumer group that would exceed the quota. Unlike the error of
-     * {@link #reject}, it is not retriable.
-     */
+    /** Unlike the error of {@link #reject}, this error is not retriable. */
     BrokerError rejectCreation(Quota quota, String name) {
         countersOf(quota).onRejected().run();
         return new BrokerError(ErrorCode.FORBIDDEN, creationQuotaExceededText(user, quota, limit(quota), name));
@@ -90,10 +84,7 @@ public final class UserQuota {
                         : new Exhaustion(direction.messageQuota, messages));
     }
 
-    /**
-     * Returns the quota that currently blocks a client's stream; empty if none does. The connection quota is checked
-     * before the rate quotas.
-     */
+    /** Returns the quota that blocks a client's stream, if any. Checks the connection quota before the rates. */
     public Optional<Exhaustion> exhaustedQuota(TrafficDirection direction, ClientConnection connection, long nowNanos) {
         return admitsConnection(connection)
                 ? exhaustedQuota(direction, nowNanos)
@@ -118,10 +109,7 @@ public final class UserQuota {
         }
     }
 
-    /**
-     * Returns whether the connection is within the user's connection quota. A connection counts toward the quota from
-     * the first call that returns true until the connection closes.
-     */
+    /** Returns whether the connection is within the quota. Once admitted, it counts until it closes. */
     public boolean admitsConnection(ClientConnection connection) {
         Long max = limits.get(Quota.CONNECTIONS);
         if (max == null) {

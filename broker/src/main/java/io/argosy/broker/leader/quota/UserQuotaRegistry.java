@@ -30,10 +30,7 @@ public final class UserQuotaRegistry {
 
     private static final Logger log = LoggerFactory.getLogger(UserQuotaRegistry.class);
 
-    /**
-     * How long a quota rejection is delayed, to slow down clients that retry immediately. A longer delay would keep too
-     * many requests in memory.
-     */
+    /** Slows down clients that retry immediately. A longer delay would keep too many requests in memory. */
     public static final long REJECT_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final QuotaMeter meter;
@@ -113,7 +110,6 @@ public final class UserQuotaRegistry {
         return queueCountersByUser.computeIfAbsent(user, any -> new CreationQuotaCounter());
     }
 
-    /** Returns the counters of all users for the quota on topics, consumer groups or queues. */
     Stream<CreationQuotaCounter> counters(Quota quota) {
         return quota == Quota.QUEUES
                 ? queueCountersByUser.values().stream()

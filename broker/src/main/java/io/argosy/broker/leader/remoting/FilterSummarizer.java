@@ -13,10 +13,7 @@ public final class FilterSummarizer {
 
     public static final FilterSummary ALL = summary("*", false).build();
 
-    /**
-     * The maximum number of tags in a filter's summary. A filter with more tags is treated as if it could match any
-     * tag.
-     */
+    /** A filter with more tags is treated as if it could match any tag. */
     private static final int TAGS_MAX = 64;
 
     private static final int TEXT_CHARS_MAX = 200;

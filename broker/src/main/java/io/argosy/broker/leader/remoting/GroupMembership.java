@@ -124,10 +124,7 @@ final class GroupMembership {
         return Optional.ofNullable(memberSetsById.get(id));
     }
 
-    /**
-     * Returns the IDs of the members among which the given consumer divides the queues. For an empty ID, which means an
-     * unknown caller, returns all members that are not broadcasting.
-     */
+    /** Returns the members that share queues with this one; for an empty (unknown) ID, all non-broadcast ones. */
     List<String> peersOf(String id) {
         return id.isEmpty()
                 ? union(memberSets).ids()

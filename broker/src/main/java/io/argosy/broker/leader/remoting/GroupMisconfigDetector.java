@@ -22,9 +22,7 @@ final class GroupMisconfigDetector {
 
     private GroupMisconfigDetector() {}
 
-    /**
-     * Returns one example pair of members for each misconfiguration. Misconfigurations that lose messages come first.
-     */
+    /** Returns one example pair of members per misconfiguration, first those that lose messages. */
     static List<MemberConflict> findConflicts(GroupMembership group) {
         List<RemotingGroupMember> members = group.members().stream()
                 .filter(member -> !member.isPlaceholder() && !member.mode().getBroadcasting())
@@ -51,10 +49,7 @@ final class GroupMisconfigDetector {
         return conflicts.stream().limit(CONFLICTS_MAX).toList();
     }
 
-    /**
-     * Finds different clients that use the same client ID. They show up as several connections to one replica, whereas
-     * a single client has only one.
-     */
+    /** Clients that share an ID show up as several connections to one replica; a single client has only one. */
     private static List<MemberConflict> findDuplicateIds(List<RemotingGroupMember> members) {
         Map<Connection, RemotingGroupMember> seen = new HashMap<>();
         Map<String, MemberConflict> byId = new LinkedHashMap<>();
@@ -69,10 +64,7 @@ final class GroupMisconfigDetector {
         return List.copyOf(byId.values());
     }
 
-    /**
-     * Finds differences in topics or filters among members that share queues, by comparing each member with the first.
-     * Returns at most one conflict per topic.
-     */
+    /** Compares each member's topics and filters with the first's. Returns at most one conflict per topic. */
     private static List<MemberConflict> findMismatches(List<RemotingGroupMember> set) {
         Map<String, MemberConflict> byTopic = new TreeMap<>();
         RemotingGroupMember first = set.get(0);

@@ -24,10 +24,7 @@ import java.util.stream.Stream;
  */
 final class MemberFilterCombiner {
 
-    /**
-     * The parsed filters of the consumer group's members, keyed by their size-limited summaries. Pull requests also add
-     * to this cache, because only they carry the full text of a long filter.
-     */
+    /** Pull requests also add to this cache, because only they carry the full text of a long filter. */
     private final Map<FilterSummary, MessageFilter> parsedFilters = new ConcurrentHashMap<>();
 
     /** Forgets the filters that no member has any more. */
@@ -88,10 +85,7 @@ final class MemberFilterCombiner {
                         Stream.ofNullable(member.subscription().filters().get(topic)));
     }
 
-    /**
-     * Parses a consumer's filter from its size-limited summary. Returns empty if the filter is invalid. Also returns
-     * empty for a truncated summary, until a pull request has supplied the full text.
-     */
+    /** Empty if the filter is invalid, or truncated and no pull request has supplied its full text yet. */
     private Optional<MessageFilter> parse(FilterSummary summary) {
         if (FilterSummarizer.isTruncated(summary)) {
             return Optional.ofNullable(parsedFilters.get(summary));

@@ -12,10 +12,7 @@ import java.util.Map;
  */
 record MemberSubscription(Map<String, FilterSummary> filters) {
 
-    /**
-     * The size limit, in topics plus tags, up to which a subscription is compared with others for overlap. A larger
-     * subscription is assumed to overlap all others.
-     */
+    /** A subscription with more topics plus tags than this is assumed to overlap all others. */
     static final int SIZE_MAX = 256;
 
     MemberSubscription {
@@ -32,10 +29,7 @@ record MemberSubscription(Map<String, FilterSummary> filters) {
         return new MemberSubscription(filters);
     }
 
-    /**
-     * Returns whether a message may match both subscriptions, and true if in doubt. Takes at most a few times
-     * {@link #SIZE_MAX} steps.
-     */
+    /** Returns whether a message may match both; true if in doubt. Takes O({@link #SIZE_MAX}) steps. */
     boolean overlaps(MemberSubscription other) {
         return !isComparable()
                 || !other.isComparable()

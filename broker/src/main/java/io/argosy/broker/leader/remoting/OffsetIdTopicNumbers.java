@@ -12,10 +12,7 @@ import java.util.Optional;
  */
 public interface OffsetIdTopicNumbers {
 
-    /**
-     * The topic number that is put into a message ID if this replica does not know the topic, or if the topic's ID is
-     * too large.
-     */
+    /** The number of a topic that this replica does not know, or whose ID is too large. */
     int UNKNOWN = 0;
 
     /** The largest topic number that a message ID can contain; the smallest is 1. */
@@ -31,16 +28,10 @@ public interface OffsetIdTopicNumbers {
     /** Returns the number that identifies the topic in message IDs, given the topic's full name. */
     int numberOf(String topic);
 
-    /**
-     * Returns the full name of the topic that a message ID identifies by this number; empty if this broker group has no
-     * such topic.
-     */
+    /** Returns the full name of the topic with this number; empty if this broker group has no such topic. */
     Optional<String> topicOf(int number);
 
-    /**
-     * Converts a topic ID to the number that identifies the topic in message IDs; {@link #UNKNOWN} if the ID is out of
-     * range.
-     */
+    /** Returns the topic's number in message IDs; {@link #UNKNOWN} if the topic ID is out of range. */
     static int number(String brokerGroup, int topicId) {
         return topicId < 0 || topicId >= MAX ? UNKNOWN : 1 + (topicId + brokerGroupShift(brokerGroup)) % MAX;
     }

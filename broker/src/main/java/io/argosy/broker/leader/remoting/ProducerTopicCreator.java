@@ -18,10 +18,7 @@ import io.argosy.wire.name.ResourceNames;
  */
 public record ProducerTopicCreator(PublishTopicResolver topics) implements TopicCreator {
 
-    /**
-     * The maximum number of queues that a producer may request. Only operators can create larger topics, because all
-     * topics of a broker group share one queue limit.
-     */
+    /** Only operators can create larger topics, because all topics of a broker group share one queue limit. */
     static final int QUEUES_MAX = 64;
 
     @Override

@@ -38,10 +38,7 @@ public final class QueueLockTable implements QueueLockApi {
     /** The maximum number of locks of all consumer groups; each takes about 200 bytes. */
     static final int LOCKS_MAX = 200_000;
 
-    /**
-     * Long client IDs take memory too. So for every this many characters in its owner's client ID, a lock counts one
-     * extra time toward the maximum number of locks.
-     */
+    /** To bound memory, a lock counts one extra time for every this many characters of its owner's client ID. */
     private static final int ID_CHARS_PER_SLOT = 256;
 
     private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
@@ -104,10 +101,7 @@ public final class QueueLockTable implements QueueLockApi {
                 timers.schedule(0, () -> handleRequest(share, group, request, there, completion));
     }
 
-    /**
-     * Returns whether the queue exists. Locks on nonexistent queues are rejected, because clients could fill the
-     * leader's memory with them.
-     */
+    /** Locks on nonexistent queues are rejected, because clients could fill the leader's memory with them. */
     private boolean queueExists(CallContext context, String group, QueueName queue) {
         String name = queue.topic();
         Optional<TopicView> topic = topicAccess.findAuthorizedTopic(context, TopicAccessChecker.Use.ACKNOWLEDGE, name);
@@ -180,10 +174,7 @@ public final class QueueLockTable implements QueueLockApi {
         owners.values().removeIf(List::isEmpty);
     }
 
-    /**
-     * Removes the matching lock owners, which then no longer count toward the lock limit. Returns whether there were
-     * any.
-     */
+    /** Removes the matching owners, also from the count toward the lock limit. Returns whether there were any. */
     private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
         holders.stream().filter(chosen).forEach(owner -> owner.userBudget.release(owner.slots()));
         return holders.removeIf(chosen);

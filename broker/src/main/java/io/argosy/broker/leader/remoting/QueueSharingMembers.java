@@ -15,10 +15,7 @@ record QueueSharingMembers(List<String> ids, List<MemberSubscription> subscripti
         subscriptions = List.copyOf(subscriptions);
     }
 
-    /**
-     * Returns whether some message may match both a subscription of these members and a subscription of the other
-     * members.
-     */
+    /** Returns whether some message may match subscriptions of both sets of members. */
     boolean overlaps(QueueSharingMembers other) {
         return Math.max(subscriptions.size(), other.subscriptions.size()) > GroupMembership.SUBSCRIPTIONS_MAX
                 || subscriptions.stream()

@@ -41,18 +41,12 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     /** The maximum number of pending long polls for membership changes. Each member has one per replica. */
     private static final int WATCHES_MAX = 50_000;
 
-    /**
-     * The maximum number of connections of consumer group members. To bound memory, a connection counts one extra time
-     * for every {@link #CHARS_PER_SLOT} characters in its IDs and address.
-     */
+    /** To bound memory, a connection counts again per {@link #CHARS_PER_SLOT} characters of IDs and address. */
     static final int CONNECTIONS_MAX = 50_000;
 
     private static final int CHARS_PER_SLOT = 512;
 
-    /**
-     * The prefix of the connection ID of a placeholder member. After a leader change, a placeholder stands for a
-     * consumer that has not reconnected yet, but that other consumers have listed as a member of their group.
-     */
+    /** Starts the connection ID of a member that others list but that has not reconnected since a leader change. */
     private static final String PLACEHOLDER_PREFIX = "earlier ";
 
     private static final long RESPONSE_MARGIN_NANOS = Duration.ofMillis(500).toNanos();
@@ -255,7 +249,6 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
         private final Set<PendingWatch> watches = new HashSet<>();
 
-        /** The membership, derived from the member connections. */
         private GroupMembership membership = GroupMembership.EMPTY;
 
         /** The offset resets that have not been delivered yet, by member ID. */

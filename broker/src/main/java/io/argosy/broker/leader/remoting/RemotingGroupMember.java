@@ -20,10 +20,7 @@ record RemotingGroupMember(
                 request.member(), client, subscribed, request.mode(), request.replicaId(), request.address());
     }
 
-    /**
-     * Returns a placeholder for another member of the consumer group that has not contacted the new leader yet. Under
-     * the previous leader, it shared queues with this member.
-     */
+    /** Returns a stand-in for a member that shared queues with this one and has yet to contact the new leader. */
     RemotingGroupMember placeholder(String peerId) {
         return new RemotingGroupMember(peerId, "", subscription, mode, 0, "");
     }

@@ -71,10 +71,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
         final MemberFilterCombiner peerFilters = new MemberFilterCombiner();
 
-        /**
-         * The timer that removes this consumer group some time after its last member has left. Used only on the timer
-         * thread.
-         */
+        /** Removes this consumer group some time after its last member has left. Used only on the timer thread. */
         MonotonicScheduler.Handle expiryTimer = () -> {};
 
         Optional<QueueSharingMembers> memberSetOf(CallContext caller) {
@@ -179,10 +176,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         });
     }
 
-    /**
-     * Discards a consumer group's cached offset commits for the given topics, because an operator has deleted the
-     * group's offsets in them.
-     */
+    /** Discards a consumer group's cached commits for topics in which an operator has deleted its offsets. */
     public void discardCommits(String name, IntPredicate topicIds) {
         group(name).ifPresent(group -> group.commits.keySet().removeIf(queue -> topicIds.test(queue.topicId())));
     }

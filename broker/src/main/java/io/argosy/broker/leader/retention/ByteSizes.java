@@ -9,10 +9,7 @@ public final class ByteSizes {
 
     private ByteSizes() {}
 
-    /**
-     * Returns the size as a whole number with a unit, as {@code --reserve} accepts it, such as "2GiB" or "6553KiB". The
-     * size is rounded down by less than 1%.
-     */
+    /** Formats the size for {@code --reserve}, such as "2GiB" or "6553KiB", rounded down by less than 1%. */
     public static String format(long bytes) {
         long value = bytes;
         int unit = 0;

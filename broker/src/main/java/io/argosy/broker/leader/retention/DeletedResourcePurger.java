@@ -22,10 +22,7 @@ public final class DeletedResourcePurger {
 
     private static final long CHECK_INTERVAL_MILLIS = 10_000;
 
-    /**
-     * The maximum number of soft-deleted topics that one periodic check purges. The same limit applies separately to
-     * consumer groups.
-     */
+    /** The limit per periodic check, which applies separately to topics and to consumer groups. */
     private static final int PURGES_MAX = 500;
 
     private final ReplicatedState state;
@@ -49,10 +46,7 @@ public final class DeletedResourcePurger {
         this.clock = clock;
     }
 
-    /**
-     * Purges the soft-deleted topics and consumer groups whose restore period has ended. Runs at most once every 10
-     * seconds, however often it is called.
-     */
+    /** Purges the topics and consumer groups whose restore period has ended, at most once every 10 seconds. */
     public void purgeExpired() {
         long now = clock.millis();
         if (Math.abs(now - lastCheckMillis) < CHECK_INTERVAL_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
@@ -77,10 +71,7 @@ public final class DeletedResourcePurger {
                         purgeGroup(now, group.groupId(), group.restorableUntilMillis())));
     }
 
-    /**
-     * Proposes the permanent removal of one topic or consumer group. If the proposal fails, the next periodic check
-     * retries it.
-     */
+    /** If the proposal fails, the next periodic check retries it. */
     private void purge(String kind, String name, Command command) {
         inFlight.incrementAndGet();
         proposer.propose(command, outcome -> {

@@ -113,10 +113,7 @@ final class FairShares {
         return Objects.requireNonNull(parts.get(claim.namespace));
     }
 
-    /**
-     * Returns the highest value from 1 to {@code max} that passes the test, or 0 if none does. If a value passes, all
-     * lower values must pass too.
-     */
+    /** Returns the highest passing value in [1, max], or 0 if none. All values below a passing one must pass. */
     private static long highestMatching(long max, LongPredicate test) {
         long low = 0;
         long high = max;

@@ -12,10 +12,7 @@ import java.nio.file.Path;
 @FunctionalInterface
 public interface LogCapacity {
 
-    /**
-     * The share of the free disk space that the log may use. The rest is left for the state store and other users of
-     * the disk.
-     */
+    /** The log's share of the free disk space. The rest is left for the state store and other users of the disk. */
     double FREE_DISK_RATIO = 0.9;
 
     /**

@@ -46,18 +46,12 @@ public final class LogRetention {
 
     private static final Logger log = LoggerFactory.getLogger(LogRetention.class);
 
-    /**
-     * When the log exceeds its size threshold, old entries are deleted until it is this far below the threshold. The
-     * value is a fraction of the log's capacity.
-     */
+    /** How far below its size threshold a trim shrinks the log, as a fraction of the log's capacity. */
     private static final double TRIM_MARGIN = 0.05;
 
     private static final double HARD_TRIM_MARGIN = 0.25;
 
-    /**
-     * The largest fraction of the log that one trim deletes. This limits the loss of messages when another program
-     * fills the disk only temporarily.
-     */
+    /** The largest fraction of the log per trim. Limits the loss if another program fills the disk temporarily. */
     private static final double RATIO_PER_TRIM_MAX = 0.5;
 
     /**
@@ -98,11 +92,7 @@ public final class LogRetention {
 
     private volatile boolean proposing;
     private volatile boolean waitingForBackup;
-    /**
-     * Whether the last deletion of old log entries stopped early. It stops at
-     * messages that are not yet copied to the state store. The next retention check then continues it, even if no other
-     * deletion is due.
-     */
+    /** Whether the last trim stopped at uncopied messages. The next check continues it, even if no trim is due. */
     private volatile boolean lastTrimIncomplete;
 
     /** The maximum size of the log at the last retention check; 0 until the first. */
@@ -255,10 +245,7 @@ public final class LogRetention {
         return deletingSegments;
     }
 
-    /**
-     * Returns whether the last retention check ({@link #check}) wanted to delete log entries that have not been backed
-     * up yet.
-     */
+    /** Returns whether the last {@link #check} wanted to trim entries that are not backed up yet. */
     public boolean isWaitingForBackup() {
         return waitingForBackup;
     }
@@ -453,9 +440,7 @@ public final class LogRetention {
 
     // Retention by age.
 
-    /**
-     * Returns the last index up to which all entries are older than the longest topic retention, or 0 if there is none.
-     */
+    /** Returns the last index up to which all entries are older than the longest topic retention; 0 if none. */
     private long lastExpiredIndex(RaftStatus status, long nowMillis) {
         Optional<RetentionRange> range = topics.retentionRangeAt(nowMillis);
         if (range.isEmpty() || queues.isExpirySuspended(nowMillis)) {
@@ -484,10 +469,7 @@ public final class LogRetention {
         }
     }
 
-    /**
-     * Returns the timestamp of the first command entry in the log range [index, endIndex). Reads only one small chunk
-     * of the log, and returns empty if that chunk has no such entry.
-     */
+    /** Returns the time of the first command in [index, endIndex); empty if one small read finds none. */
     private OptionalLong timeAt(long index, long endIndex) {
         List<LogEntry> entries = messageLog.readBlocking(index, TIMESTAMP_READ_BYTES);
         for (LogEntry entry : entries) {

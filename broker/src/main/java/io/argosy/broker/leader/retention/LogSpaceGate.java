@@ -27,10 +27,7 @@ public final class LogSpaceGate implements WriteGate {
 
     private static final Logger log = LoggerFactory.getLogger(LogSpaceGate.class);
 
-    /**
-     * Sends are rejected once the log's size reaches a threshold. To avoid flapping, they are accepted again only when
-     * the size is this far below it. The value is a fraction of the log's capacity.
-     */
+    /** To avoid flapping, sends resume only this far below the threshold, as a fraction of the log's capacity. */
     static final double REOPEN_MARGIN = 0.02;
 
     private final RaftNode raft;

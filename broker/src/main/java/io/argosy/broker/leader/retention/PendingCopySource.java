@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
 record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader pendingReader, InstantSource clock)
         implements CopySource {
 
-    /**
-     * The target number of message bytes that one log entry copies into the state store. The last message or batch in
-     * the entry may exceed it.
-     */
+    /** The target number of message bytes per log entry. The last message or batch may exceed it. */
     private static final long ENTRY_BYTES = 2 << 20;
 
     /**
@@ -70,9 +67,7 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
 
         private long stateBytes;
         private long firstIndex = Long.MAX_VALUE;
-        /**
-         * The index up to which the log can be trimmed once this command has copied its messages to the state store.
-         */
+        /** The index up to which the log can be trimmed once this command is applied. */
         private long trimmableUpToIndex;
 
         // The following fields describe the log entry whose messages are currently being added to the command.

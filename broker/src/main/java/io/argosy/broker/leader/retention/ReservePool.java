@@ -20,7 +20,6 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
 
     static final int LOG_TO_POOL_RATIO = 10;
 
-    /** Returns the size of the pool for a log limit. */
     static long poolBytesFor(long logBytesMax) {
         return Math.min(TopicLimits.RESERVE_BYTES_MAX, logBytesMax / LOG_TO_POOL_RATIO);
     }

@@ -26,18 +26,12 @@ public final class UnreadDeletionMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(UnreadDeletionMonitor.class);
 
-    /**
-     * A scan visits all queues, so the pause after it is this many times its duration. A small broker therefore counts
-     * right after each deletion, and a large one spends little time on counting.
-     */
+    /** The pause as a multiple of a scan's duration. Small brokers count promptly; large ones spend little time. */
     private static final int PAUSE_FACTOR = 50;
 
     private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
-    /**
-     * The minimum interval between warnings for one consumer group and topic, so that an abandoned consumer group does
-     * not flood the server's log file.
-     */
+    /** Per consumer group and topic, so that an abandoned consumer group does not flood the server's log file. */
     static final long WARN_INTERVAL_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**

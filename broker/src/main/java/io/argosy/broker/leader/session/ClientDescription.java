@@ -56,16 +56,12 @@ public record ClientDescription(
         }
     }
 
-    /** Returns a copy for a client that has just left. */
     ClientDescription asDeparted(DepartureKind how) {
         return new ClientDescription(
                 clientId, user, type, group, topics, library, replica, idleTime, 0, how, Duration.ZERO);
     }
 
-    /**
-     * Returns a copy as of a later time, with the durations since the last activity and since the departure increased
-     * accordingly.
-     */
+    /** Returns a copy with the time added to the durations since the last activity and since the departure. */
     ClientDescription withElapsedTime(Duration time) {
         return new ClientDescription(
                 clientId,

@@ -20,18 +20,13 @@ public interface ClientLiveness {
         return false;
     }
 
-    /**
-     * Returns the filters with which the consumer group's live clients subscribe to the topic. Returns empty while the
-     * subscriptions of some client are unknown, as after a leader change.
-     */
+    /** Returns the live clients' filters for the topic; empty while some are unknown, as after a leader change. */
     Optional<Set<MessageFilter>> filters(String group, String topic);
 
     /** Records that a consumer received messages, for the consumption rate that operators see. */
     default void recordReceived(String client, int messages) {}
 
-    /**
-     * Adds a listener for the end of a client's connection; the client may still be alive. It is called on any thread.
-     */
+    /** Adds a listener, called on any thread, for the end of a connection. The client may still be alive. */
     void onDisconnected(Consumer<String> listener);
 
     /** Adds a listener for clients that close or time out. It is called on any thread. */

@@ -67,16 +67,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** Clients beyond this limit are not tracked, and count as dead after {@link #NEW_LEADER_GRACE}. */
     private static final int CLIENTS_MAX = 200_000;
 
-    /**
-     * The interval at which a follower repeats a client's unchanged subscriptions to the leader. The leader may have
-     * expired the client, or may have had no memory to store them.
-     */
+    /** Followers repeat unchanged subscriptions, which the leader may have expired or lacked the memory for. */
     static final Duration REPORT_REFRESH_INTERVAL = EXPIRY.dividedBy(2);
 
-    /**
-     * The size limit for the clients' topic lists in one report from a follower to the leader. The report must be small
-     * because the leader parses it on a network thread. Lists that do not fit are sent in later reports.
-     */
+    /** Small, because the leader parses a report on a network thread. Remaining lists go into later reports. */
     private static final int REPORT_TOPIC_LISTS_BYTES_MAX = 1 << 20;
 
     /** The maximum number of invalid filters that operators see at once for one consumer group. */
@@ -90,7 +84,6 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
     /** Maps a client ID to the newest {@link ClientKey} of an authenticated client with that ID. */
     private final ConcurrentHashMap<String, String> keysByClientId = new ConcurrentHashMap<>();
-    /** The number of known clients of each user. */
     private final ConcurrentHashMap<String, Integer> clientCountsByUser = new ConcurrentHashMap<>();
 
     /** The clients that have closed at this replica since it last reported its clients to the leader. */
@@ -689,10 +682,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
-    /**
-     * Returns a lookup from a client ID to all client keys with that ID. It is needed because replicas of older
-     * versions report no users, so their reports apply to every client with the ID.
-     */
+    /** Maps a client ID to all its keys. Older replicas report no users, so their reports apply to every key. */
     private Function<String, List<String>> keysById() {
         Map<String, List<String>> keys = clients.keySet().stream().collect(Collectors.groupingBy(ClientKey::clientId));
         return id -> keys.getOrDefault(id, List.of(id));

@@ -26,9 +26,7 @@ final class DepartedClients {
         departures.addLast(new Departure(key, client, nowNanos));
     }
 
-    /**
-     * Forgets the departed clients that timed out at this replica, because they may only have moved to another replica.
-     */
+    /** Forgets the clients that timed out here, because they may only have moved to another replica. */
     synchronized void dropTimedOut() {
         departures.removeIf(departure -> departure.client.departure() == ClientDescription.DepartureKind.DISCONNECTED);
     }

@@ -9,7 +9,6 @@ final class EventRateMeter {
 
     private long startNanos;
     private long count;
-    /** The number of events in the previous interval. */
     private long previousCount;
 
     private long previousWindowNanos;

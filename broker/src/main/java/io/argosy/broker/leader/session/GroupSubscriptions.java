@@ -7,10 +7,7 @@ import java.util.Set;
 /** A snapshot of the subscriptions that the live members of one consumer group have announced. */
 public final class GroupSubscriptions {
 
-    /**
-     * The distinct lists of topics to which the consumer group's members subscribe. Members with equal subscriptions
-     * share one list.
-     */
+    /** The members' distinct topic lists. Members with equal subscriptions share one list. */
     private final Set<TopicList> lists = new HashSet<>();
 
     private boolean incomplete;

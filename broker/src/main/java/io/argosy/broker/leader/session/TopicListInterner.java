@@ -54,10 +54,7 @@ final class TopicListInterner {
             return expression;
         }
 
-        /**
-         * Returns the compiled filter, or empty if the expression is invalid. Receive requests with an invalid filter
-         * are rejected.
-         */
+        /** Empty if the expression is invalid, in which case receive requests are rejected. */
         Optional<MessageFilter> filter() {
             if (!compiled) {
                 filter = compile();

@@ -58,10 +58,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     /** Creates a consumer group unless it exists. */
     public interface GroupCreator {
 
-        /**
-         * Creates the consumer group if necessary, and then runs the action on any thread. Fails the request if the
-         * group cannot be created.
-         */
+        /** Creates the consumer group if necessary and runs the action on any thread, or else fails the request. */
         void withGroup(String group, PendingRequest completion, Runnable action);
     }
 
@@ -77,10 +74,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     private final Map<GroupTopicName, QueueRebalancer> rebalancers = new HashMap<>();
     private boolean leading;
     private long term;
-    /**
-     * Tests, for a consumer group and a topic, whether live members may still own queues that an earlier leader
-     * assigned to them.
-     */
+    /** Tests whether a consumer group's live members may still own queues that an earlier leader assigned. */
     private BiPredicate<String, TopicView> mayHavePriorOwners = (group, topic) -> false;
 
     public QueueAssignmentCoordinator(
@@ -257,10 +251,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         }
     }
 
-    /**
-     * Stops waiting for consumers to report the queues that earlier leaders assigned to them. By now they have either
-     * reported or timed out.
-     */
+    /** Stops waiting for reports of earlier leaders' assignments. By now consumers have reported or timed out. */
     private void endGracePeriod(long since) {
         if (leading && term == since) {
             mayHavePriorOwners = (group, topic) -> false;

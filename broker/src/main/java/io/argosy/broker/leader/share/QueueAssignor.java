@@ -55,10 +55,7 @@ final class QueueAssignor {
         return result;
     }
 
-    /**
-     * Assigns the queues so that as few as possible change owner. If they do not divide evenly, the members that now
-     * own the most queues get one extra.
-     */
+    /** Moves as few queues as possible. If they do not divide evenly, the largest owners get one extra. */
     private static Map<String, BitSet> assignSticky(int queueCount, SortedMap<String, BitSet> ownedQueues) {
         List<String> members = new ArrayList<>(ownedQueues.keySet());
         // The sort is stable, so ties stay in name order.
@@ -91,10 +88,7 @@ final class QueueAssignor {
         return ownedQueues.getOrDefault(member, new BitSet()).cardinality();
     }
 
-    /**
-     * Returns how many queues the member at the given position gets. If the queues do not divide evenly, the first
-     * members get one extra.
-     */
+    /** If the queues do not divide evenly, the first members get one extra. */
     private static int queueCountFor(int queueCount, int members, int place) {
         return queueCount / members + (place < queueCount % members ? 1 : 0);
     }

@@ -26,10 +26,7 @@ final class QueueRebalancer {
     /** Maximum time that a request waits for a change of the assignment. */
     static final Duration WAIT_MAX = Duration.ofSeconds(2);
 
-    /**
-     * How long a member stays in the consumer group without a new assignment request. The time starts when its last
-     * long poll times out.
-     */
+    /** How long a member stays without a new request, counted from the timeout of its last long poll. */
     static final Duration SESSION_TIMEOUT = Duration.ofSeconds(8);
 
     /**
@@ -48,10 +45,7 @@ final class QueueRebalancer {
         private Strategy strategy = Strategy.STICKY;
         /** The queues that the member reported in its last request. */
         private BitSet reportedQueues = new BitSet();
-        /**
-         * The queues that the member may be reading. They include queues that were assigned to it since its last
-         * request, and queues that it was told to release but still holds.
-         */
+        /** Includes queues assigned since the member's last request, and queues that it has yet to release. */
         private BitSet possiblyOwnedQueues = new BitSet();
 
         private Optional<Completion<BitSet>> pendingPoll = Optional.empty();
@@ -68,10 +62,7 @@ final class QueueRebalancer {
     private final Runnable onEmpty;
     private final SortedMap<String, Member> members = new TreeMap<>();
     private int queueCount;
-    /**
-     * Whether all members that own a queue are known. After a leader change, this is false until they have polled or
-     * timed out.
-     */
+    /** False after a leader change until all members that own a queue have polled or timed out. */
     private boolean ownersKnown;
 
     private Map<String, BitSet> targetAssignment = Map.of();
@@ -91,7 +82,6 @@ final class QueueRebalancer {
         return members.size();
     }
 
-    /** Returns the number of members that belong to the user. */
     int memberCountOf(String user) {
         return (int) members.values().stream()
                 .filter(member -> member.user.equals(user))
@@ -152,10 +142,7 @@ final class QueueRebalancer {
         }
     }
 
-    /**
-     * Drops a member's canceled assignment request, so that no queue is granted in a response that the member would
-     * never get.
-     */
+    /** Drops a canceled request, so that no queue is granted in a response that the member would never get. */
     void cancelRequest(Completion<BitSet> response) {
         members.values().stream()
                 .filter(member -> member.pendingPoll.filter(response::equals).isPresent())
@@ -172,10 +159,7 @@ final class QueueRebalancer {
         }
     }
 
-    /**
-     * Stops waiting for members to report the queues that earlier leaders assigned to them, and assigns the unclaimed
-     * queues.
-     */
+    /** Stops waiting for reports of earlier leaders' assignments, and assigns the unclaimed queues. */
     void endGracePeriod() {
         if (!ownersKnown) {
             ownersKnown = true;
@@ -183,9 +167,7 @@ final class QueueRebalancer {
         }
     }
 
-    /**
-     * Fails the waiting assignment requests and removes all members, because this replica's term as leader has ended.
-     */
+    /** Fails the waiting requests and removes all members after a loss of leadership. */
     void close() {
         for (Member member : members.values()) {
             member.stopTimers();
@@ -195,10 +177,7 @@ final class QueueRebalancer {
         members.clear();
     }
 
-    /**
-     * Computes the target assignment of queues to members. The target stays fixed while queues are handed over, because
-     * recomputing it after each handover would move more queues than necessary.
-     */
+    /** The target stays fixed during handovers, because recomputing it would move more queues than necessary. */
     private void computeTargetAssignment() {
         SortedMap<String, BitSet> owned = new TreeMap<>();
         members.forEach((name, member) -> owned.put(name, member.possiblyOwnedQueues));
@@ -227,10 +206,7 @@ final class QueueRebalancer {
         members.forEach((name, member) -> respondIfChanged(name, member, taken));
     }
 
-    /**
-     * Responds to a member's waiting request if the member's assignment differs from the queues that it reported as
-     * held.
-     */
+    /** Responds to the member's waiting request if its assignment differs from the queues that it reported. */
     private void respondIfChanged(String name, Member member, BitSet taken) {
         if (member.pendingPoll.isPresent()) {
             BitSet othersRead = (BitSet) taken.clone();

@@ -15,25 +15,16 @@ final class DelayedDeliveryPacer {
 
     static final long WINDOW_BYTES = 8 << 20;
 
-    /**
-     * The limit on the bytes of due delayed messages that are being replicated at once, while producers are also
-     * sending. It bounds how long a producer's send can wait behind them.
-     */
+    /** Limits the due messages in replication while producers send, to bound how long a send waits behind them. */
     static final long WINDOW_BYTES_DURING_SENDS = 2 << 20;
 
-    /**
-     * The longest that the delivery of delayed messages pauses in favor of producers. The limit keeps producers that
-     * saturate the log from starving delayed messages.
-     */
+    /** Keeps producers that saturate the log from starving delayed messages. */
     static final long PAUSE_MILLIS_MAX = 25;
 
     /** Producers count as idle when no send was noticed for this long. */
     static final long IDLE_MILLIS = 50;
 
-    /**
-     * A fixed overhead that is added to each delayed message's size when the bytes being replicated are counted. With
-     * it, the byte limit also bounds the number of small messages.
-     */
+    /** Added to each message's size, so that the byte limit also bounds the number of small messages. */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     private final LongSupplier sendCount;
@@ -66,10 +57,7 @@ final class DelayedDeliveryPacer {
         return bytes + (long) messages * MESSAGE_OVERHEAD_BYTES;
     }
 
-    /**
-     * Returns how many bytes of due delayed messages may be proposed now. If the result is 0, call again when a
-     * proposal completes or {@link #pauseMillis} has passed.
-     */
+    /** Returns the bytes that may be proposed now. If 0, retry after a proposal or {@link #pauseMillis} ends. */
     long freeBytes(long nowMillis) {
         boolean shared = producersAreActive(nowMillis);
         long windowBytes = shared ? WINDOW_BYTES_DURING_SENDS : WINDOW_BYTES;
@@ -84,9 +72,7 @@ final class DelayedDeliveryPacer {
         return full || draining || pauseMillis(nowMillis) > 0 ? 0 : windowBytes - inFlightBytes;
     }
 
-    /**
-     * Returns how much longer the delivery of delayed messages is paused in favor of producers; 0 if it is not paused.
-     */
+    /** Returns the rest of the pause in favor of producers; 0 if there is none. */
     long pauseMillis(long nowMillis) {
         return remainingMillis(pauseEndMillis - nowMillis, PAUSE_MILLIS_MAX);
     }
@@ -100,10 +86,7 @@ final class DelayedDeliveryPacer {
         return remainingMillis(idleFromMillis - nowMillis, IDLE_MILLIS) > 0;
     }
 
-    /**
-     * Returns the remaining time {@code millis}, or 0 if that is negative or above {@code millisMax}. A time above the
-     * maximum means that the wall clock was set back.
-     */
+    /** Returns {@code millis}, or 0 if it is negative or above the maximum (the wall clock was set back). */
     private static long remainingMillis(long millis, long millisMax) {
         return millis > 0 && millis <= millisMax ? millis : 0;
     }

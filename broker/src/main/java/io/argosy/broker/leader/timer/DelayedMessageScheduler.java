@@ -256,10 +256,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         return left;
     }
 
-    /**
-     * Schedules a retry of the messages whose log entries were unreadable. Called only after a scan has covered all due
-     * messages, so that the retries cannot starve later messages.
-     */
+    /** Schedules a retry of unreadable messages. Called only after a full scan, so as not to starve later ones. */
     private void scheduleRewind() {
         if (firstUnreadable.isPresent() && !rewindScheduled) {
             rewindScheduled = true;

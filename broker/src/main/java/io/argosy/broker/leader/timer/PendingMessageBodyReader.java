@@ -20,10 +20,7 @@ final class PendingMessageBodyReader {
         this.pendingReader = pendingReader;
     }
 
-    /**
-     * Returns the message with its body loaded. Fails without a disk read if an earlier read of the same log entry has
-     * failed.
-     */
+    /** Fails without a disk read if an earlier read of the same log entry has failed. */
     Optional<PendingMessage> withBody(PendingMessage message) {
         UnreadableException before = readFailures.get(message.logIndex());
         if (before != null && message.isPayloadInLog()) {

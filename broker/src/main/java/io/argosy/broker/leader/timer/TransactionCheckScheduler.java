@@ -56,19 +56,13 @@ public final class TransactionCheckScheduler
     /** The maximum number of status checks per transaction, as in RocketMQ. */
     public static final int CHECKS_MAX = 15;
 
-    /**
-     * How long the leader waits for a replica to confirm that it has delivered a transaction status check to a
-     * producer. Afterwards the check is offered to the replicas again.
-     */
+    /** If a replica has not confirmed a check's delivery within this time, the check is offered again. */
     static final long CONFIRM_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(10);
 
     /** The message property that tells the producer which status check of the transaction this is, counting from 1. */
     static final String CHECK_COUNT_PROPERTY = "TRANSACTION_CHECK_TIMES";
 
-    /**
-     * The size limit of the transaction status checks in one response to a replica, well below the maximum frame size.
-     * The last check may exceed it.
-     */
+    /** Limits the checks in one response to well below the maximum frame size. The last check may exceed it. */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private static final int RESPONSE_CHECKS_MAX = 1000;
@@ -150,11 +144,7 @@ public final class TransactionCheckScheduler
         return Math.max(1, nextMillis - clock.millis());
     }
 
-    /**
-     * Returns the time at which a transaction's first status check is due.
-     *
-     * @param half the transaction's uncommitted message, with its bytes loaded
-     */
+    /** The half message must have its bytes loaded. */
     private static long firstCheckMillis(PendingMessage half) {
         try {
             return half.dueMillis()
@@ -166,10 +156,7 @@ public final class TransactionCheckScheduler
         }
     }
 
-    /**
-     * Discards the counts and times of transaction status checks if the leader has changed, because other leaders may
-     * have sent checks meanwhile.
-     */
+    /** Discards check counts and times after a leader change, because other leaders may have sent checks. */
     private void resetOnNewTerm() {
         View view = leadership.view();
         if (!view.equals(leaderView)) {

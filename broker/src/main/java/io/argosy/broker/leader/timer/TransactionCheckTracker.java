@@ -49,10 +49,7 @@ final class TransactionCheckTracker {
         volatile long nextCheckMillis;
         /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
         boolean checkAssigned;
-        /**
-         * The time before which the producer wants no status check (check immunity); 0 if there is none or it has
-         * passed.
-         */
+        /** The time before which the producer wants no status check; 0 if there is none or it has passed. */
         volatile long immuneUntilMillis;
 
         OpenTransaction(long ticket, Topic topic, LeaderMemoryBudget.Account account) {
@@ -63,10 +60,7 @@ final class TransactionCheckTracker {
     }
 
     private static final class Topic {
-        /**
-         * The position up to which this topic's open transactions were loaded from the state store. An earlier
-         * transaction that is still open, but no longer in memory, has used up all its status checks.
-         */
+        /** Transactions are loaded up to here. An earlier open one that is not in memory has used up its checks. */
         volatile DueTicket scanCursor = new DueTicket(0, 0);
 
         final TreeSet<OpenTransaction> queue =
@@ -76,10 +70,7 @@ final class TransactionCheckTracker {
         int immuneCount;
     }
 
-    /**
-     * The time limit of one scan for transactions that are due for a status check, because a replica is waiting for the
-     * result. The next scan resumes where this one stopped.
-     */
+    /** Limited because a replica is waiting for the result. The next scan resumes where this one stopped. */
     private static final long SCAN_MILLIS_MAX = 500;
 
     private final PendingMessageTable pendingTable;
@@ -207,10 +198,7 @@ final class TransactionCheckTracker {
         return share.tryReserve(BYTES_PER_TRANSACTION);
     }
 
-    /**
-     * Passes the tracked transactions that are due for another status check to the callback, round-robin across the
-     * topics.
-     */
+    /** Offers the transactions that are due for another status check, round-robin across the topics. */
     private void offerRepeatChecks(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
         HashSet<Topic> left = new HashSet<>(wanted.values());
@@ -256,10 +244,7 @@ final class TransactionCheckTracker {
         }
     }
 
-    /**
-     * Makes a transaction's status check immediately available to other replicas. Called when the replica that asked
-     * for checks has no connected producer that is allowed to answer this one.
-     */
+    /** Frees a check for other replicas at once, because its replica has no producer that may answer it. */
     void unassignCheck(long ticket) {
         OpenTransaction open = openByTicket.get(ticket);
         if (open != null) {

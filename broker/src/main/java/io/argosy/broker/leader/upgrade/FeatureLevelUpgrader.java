@@ -41,18 +41,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevelUpgrader {
 
-    /**
-     * How long all replicas must support a higher feature level before it is enabled automatically. During this time an
-     * operator can verify the new version and still roll back.
-     */
+    /** How long all replicas must support a level before it is enabled, so that an operator can still roll back. */
     static final Duration STABLE_PERIOD = Duration.ofMinutes(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
-    /**
-     * The interval at which a new broker group polls its members for their feature levels. It is short, because the
-     * first clients may already need the highest level.
-     */
+    /** Short, because the first clients of a new broker group may already need the highest level. */
     private static final Duration INITIAL_POLL_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(15);
@@ -68,15 +62,9 @@ public final class FeatureLevelUpgrader {
     private final LongSupplier nanoClock;
 
     private final Queue<CompletableFuture<Outcome>> requests = new ConcurrentLinkedQueue<>();
-    /**
-     * The number of replicas that are being added to the broker group. The feature level does not rise meanwhile,
-     * because the poll of the members' levels does not include them.
-     */
+    /** The feature level does not rise while replicas are joining, because the poll does not include them. */
     private final AtomicInteger joiningReplicas = new AtomicInteger();
-    /**
-     * The higher feature level that this leader has proposed but that is not committed yet; 0 if there is none. A
-     * replica that joins the broker group meanwhile must already support this level.
-     */
+    /** The proposed but uncommitted level, which a joining replica must already support; 0 if there is none. */
     private volatile int proposedLevel;
 
     private volatile Optional<Duration> timeUntilUpgrade = Optional.empty();

@@ -30,11 +30,7 @@ final class BloomFilter {
         return ByteBuffer.allocate(8).putLong(0, -1);
     }
 
-    /**
-     * Returns whether the filter may contain the hash.
-     *
-     * @param bits a filter built by {@link #of}, from the buffer's position to its limit
-     */
+    /** {@code bits} holds a filter built by {@link #of}, from its position to its limit. */
     static boolean mightContain(ByteBuffer bits, long hash) {
         long size = bits.remaining() * 8L;
         long step = BytesHash.mix(hash) | 1;

@@ -23,10 +23,7 @@ import java.util.function.Consumer;
  */
 record EntryMessageExtractor(TopicCatalog topics) {
 
-    /**
-     * Passes the log entry's matching messages to {@code found}, in order. This may include messages that never reached
-     * a queue, such as duplicates.
-     */
+    /** Visits the matches in order, including messages that never reached a queue, such as duplicates. */
     void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageLogOccurrence> found) {
         for (MessageEntry messages : MessageEntry.allOf(entry)) {
             messages.visit(
@@ -75,10 +72,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
         }
     }
 
-    /**
-     * Finds the matching messages in a batch from the Argosy client. Finds none if the topic is deleted or the bodies
-     * cannot be decompressed.
-     */
+    /** Finds nothing if the topic is deleted or the bodies cannot be decompressed. */
     private void findInCompactBatch(
             LogEntry entry,
             MessageEntry messages,

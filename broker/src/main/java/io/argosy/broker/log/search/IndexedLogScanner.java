@@ -16,19 +16,13 @@ import java.util.function.Predicate;
  */
 final class IndexedLogScanner {
 
-    /**
-     * The initial number of entries to read per step in a log range that has no Bloom filter. The number starts small,
-     * because entries may be large.
-     */
+    /** The initial entries per step in a range without a Bloom filter. Small, because entries may be large. */
     private static final int STRIDE_MIN = 64;
 
     private static final int STRIDE_MAX = 4096;
     private static final long STRIDE_BYTES = 1 << 20;
 
-    /**
-     * A newest-first search reads the log forward, buffers the matches and then reverses them. This is the maximum
-     * number of buffered matches, which equals one page of results.
-     */
+    /** A newest-first search reads forward, buffers up to one page of matches and then reverses them. */
     private static final int BUFFERED_MAX = 1000;
 
     private static final long BUFFERED_BYTES_MAX = SearchPageBuilder.BYTES_MAX;

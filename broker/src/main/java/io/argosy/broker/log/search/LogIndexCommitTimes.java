@@ -23,9 +23,7 @@ final class LogIndexCommitTimes {
         unknownUpTo = Math.max(unknownUpTo, index);
     }
 
-    /**
-     * Records that all entries up to the index were committed by the given time. Indexes and times must not decrease.
-     */
+    /** Records that all entries up to the index were committed by that time. Neither value may decrease. */
     synchronized void add(long index, long millis) {
         if (count == SAMPLES_MAX) {
             for (int i = 1; i < SAMPLES_MAX; i += 2) {
@@ -39,9 +37,7 @@ final class LogIndexCommitTimes {
         count++;
     }
 
-    /**
-     * Returns the earliest recorded time by which the log entry was known to be committed, or empty if there is none.
-     */
+    /** Returns the earliest recorded time by which the entry was known to be committed, if any. */
     synchronized OptionalLong commitTimeOf(long index) {
         for (int i = 0; index > unknownUpTo && i < count; i++) {
             if (indexes[i] >= index) {
@@ -51,7 +47,6 @@ final class LogIndexCommitTimes {
         return OptionalLong.empty();
     }
 
-    /** Drops the recorded commit times up to the given log index. */
     synchronized void removeUpTo(long upToIndex) {
         markUnknownUpTo(upToIndex);
         int kept = 0;
@@ -81,11 +76,7 @@ final class LogIndexCommitTimes {
         return bytes.flip();
     }
 
-    /**
-     * Looks up an entry's commit time in serialized samples.
-     *
-     * @param bytes the output of {@link #encode}, from the buffer's position to its limit
-     */
+    /** Looks up a commit time in the output of {@link #encode}, from the buffer's position to its limit. */
     static OptionalLong findInSerialized(ByteBuffer bytes, long index) {
         for (int at = bytes.position(); at + 16 <= bytes.limit(); at += 16) {
             if (bytes.getLong(at) >= index) {

@@ -37,16 +37,10 @@ public final class LogIndexer implements AutoCloseable {
     /** The amount of log that one Bloom filter covers. */
     static final long RANGE_BYTES = 8 << 20;
 
-    /**
-     * How long the indexer sleeps when there are no new log entries, and after indexing entries that had to be read
-     * from disk.
-     */
+    /** The sleep when there are no new entries, and after indexing entries that were read from disk. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /**
-     * How long the indexer sleeps while the log is written at a high rate. It is short, because new entries then stay
-     * in memory for only about 100 ms.
-     */
+    /** The sleep at a high write rate. Short, because new entries then stay in memory for only about 100 ms. */
     private static final long BUSY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final long ERROR_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -69,10 +63,7 @@ public final class LogIndexer implements AutoCloseable {
     private long lastMillis;
     private long[] hashes = new long[1 << 12];
     private int hashCount;
-    /**
-     * Whether the log range that is being indexed has an unreadable entry. Such a range gets a Bloom filter that
-     * matches every search. Searches then still find the entry if it is later repaired from another replica.
-     */
+    /** A range with an unreadable entry gets a match-all filter, so that searches find the entry after a repair. */
     private boolean corrupt;
 
     private long recordedIndex = -1;
@@ -81,10 +72,7 @@ public final class LogIndexer implements AutoCloseable {
 
     private long seenLogBytes = Long.MAX_VALUE;
     private boolean busy;
-    /**
-     * The log index below which entries were left unindexed because of a high write rate; 0 if none were. The indexer
-     * returns to them when the rate falls.
-     */
+    /** Entries below this index were left unindexed until the write rate falls; 0 if none were. */
     private long skippedToIndex;
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint, and nothing depends on it.

@@ -93,7 +93,6 @@ public record MessageHistory(
             return copyWith(untilMillis, lastAttempt, time);
         }
 
-        /** Returns a copy of this failed-delivery event, marked as the message's last delivery attempt. */
         Event asLastAttempt() {
             return copyWith(0, true, committedMillis);
         }

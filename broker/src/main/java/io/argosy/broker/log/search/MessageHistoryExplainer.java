@@ -143,20 +143,14 @@ public record MessageHistoryExplainer(
         return new GroupStatus(group, position, state, 0, "", 0, filters, false);
     }
 
-    /**
-     * Returns whether the consumer group is finished with the message at the offset: it was acknowledged or skipped, or
-     * a pull consumer has committed past it.
-     */
+    /** Returns whether the message was acknowledged or skipped, or a pull consumer has committed past it. */
     private static boolean isFinished(QueueProgress queue, long offset) {
         return queue.isAcked(offset)
                 || queue.lease(offset).filter(Lease::isSkipped).isPresent()
                 || (queue.usesCommittedOffset() && queue.pullOffset().orElse(0) > offset);
     }
 
-    /**
-     * Returns the consumer group's subscription filters if none of them matches the message. Returns an empty list if a
-     * filter matches or the filters are unknown.
-     */
+    /** Returns the consumer group's filters if none matches the message; empty if one does or they are unknown. */
     private List<String> excludingFilters(String group, QueuePosition position, ByteBuffer message) {
         Set<MessageFilter> filters =
                 new HashSet<>(filtersOf.apply(group, messages.sources().topics().nameOf(position.topicId())));

@@ -28,10 +28,6 @@ record MessageLogOccurrence(
         Optional<ConditionalEnqueue.Cause> cause,
         ByteBuffer bytes) {
 
-    /**
-     * Returns the ID under which the message is stored while it is delayed or its transaction is open. The ID encodes
-     * the message's position in the log.
-     */
     long ticket() {
         return PendingMessage.ticket(logIndex, ordinal);
     }

@@ -122,10 +122,7 @@ public final class MessageSearch {
                 bytes -> bytes >= BYTES_MAX || nanoClock.getAsLong() - endNanos >= 0);
     }
 
-    /**
-     * Searches for a message ID, starting at the creation time that the ID encodes. If nothing is found, searches
-     * earlier log entries, because the producer's clock may be wrong.
-     */
+    /** Starts at the time encoded in the ID. Falls back to earlier entries, as the producer's clock may be off. */
     private Page findById(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
         IndexedLogScanner search = newScanner();
         SearchPageBuilder page = new SearchPageBuilder(query);
@@ -187,10 +184,7 @@ public final class MessageSearch {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
-    /**
-     * Returns the earliest log index that can contain the message with this ID. The index is estimated from the
-     * creation time that the ID encodes.
-     */
+    /** Estimates the earliest log index that can contain the message, from the time encoded in its ID. */
     long earliestIndex(String id) {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
@@ -269,10 +263,7 @@ public final class MessageSearch {
         return newScanner(TIME_MAX.toNanos(), BYTES_MAX);
     }
 
-    /**
-     * Creates a log scanner that may run until shortly before the caller's deadline. It is used for a message's
-     * history, which cannot be paged.
-     */
+    /** Creates a scanner that may run until just before the caller's deadline, as a history cannot be paged. */
     IndexedLogScanner newDeadlineScanner() {
         Deadline deadline = Context.current().getDeadline();
         long nanos = deadline == null ? HISTORY_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
@@ -296,7 +287,6 @@ public final class MessageSearch {
         return index;
     }
 
-    /** Returns the index of the first retained log entry. */
     long firstIndex() {
         return Math.max(1, log.firstIndex());
     }
@@ -305,9 +295,7 @@ public final class MessageSearch {
         return node.status().appliedIndex();
     }
 
-    /**
-     * Returns the index of the first entry at or after the given time, or the applied index plus 1 if there is none.
-     */
+    /** Returns the index of the first entry at or after the time, or else the applied index plus 1. */
     private long indexAtTime(long millis) {
         long low = firstIndex();
         long high = appliedIndex() + 1;

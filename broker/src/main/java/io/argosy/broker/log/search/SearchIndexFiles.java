@@ -66,10 +66,7 @@ final class SearchIndexFiles implements AutoCloseable {
     private final NavigableMap<Long, IndexedLogRange> ranges = new ConcurrentSkipListMap<>();
     private volatile long removalCount;
     private long newestFileNumber;
-    /**
-     * Whether the next Bloom filter is written to a new file. This avoids appending to an existing file whose end may
-     * be corrupt.
-     */
+    /** Avoids appending the next Bloom filter to a file whose end may be corrupt. */
     private boolean needsNewFile = true;
 
     private SearchIndexFiles(Path directory) {
@@ -116,10 +113,7 @@ final class SearchIndexFiles implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads the header that precedes a Bloom filter in an index file. Returns empty at the end of the file or if the
-     * header is invalid.
-     */
+    /** Reads a Bloom filter's header; empty at the end of the file or if the header is invalid. */
     private static Optional<IndexedLogRange> readHeader(OpenFile file, long number, long at) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES);
         if (!readFully(file.channel, head, at)
@@ -158,10 +152,7 @@ final class SearchIndexFiles implements AutoCloseable {
         return ranges;
     }
 
-    /**
-     * Appends a log range's Bloom filter and the commit times of its entries to the newest index file. The file
-     * location in {@code part} is ignored.
-     */
+    /** Appends to the newest index file. The file location in {@code part} is ignored. */
     synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer commitTimes) throws IOException {
         OpenFile file = files.get(newestFileNumber);
         if (needsNewFile || file == null || file.rangeCount >= FILTERS_PER_FILE_MAX) {
@@ -203,10 +194,7 @@ final class SearchIndexFiles implements AutoCloseable {
                         location));
     }
 
-    /**
-     * Reads a log range's Bloom filter and the commit times of its entries. If they are corrupt, removes the range from
-     * the index and returns empty.
-     */
+    /** If the filter or its commit times are corrupt, removes the range from the index and returns empty. */
     synchronized Optional<FilterData> readFilter(IndexedLogRange part) {
         IndexedLogRange.FilterLocation location = part.location();
         ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.commitTimesBytes());

@@ -25,10 +25,7 @@ import java.util.function.LongConsumer;
  */
 final class SearchIndexHashes {
 
-    /**
-     * The number of low bits that are dropped from a queue offset before it is hashed, so that 256 consecutive offsets
-     * share one hash.
-     */
+    /** The low bits dropped from a queue offset, so that 256 consecutive offsets share one hash. */
     private static final int BLOCK_BITS = 8;
 
     /**
@@ -47,10 +44,7 @@ final class SearchIndexHashes {
 
     private SearchIndexHashes() {}
 
-    /**
-     * Returns the hashes to look up in the search index for a message ID. A message that was sent alone is indexed
-     * under the hash of its ID. A message that was sent in a batch is indexed under a hash for the whole batch.
-     */
+    /** Returns the hashes to look up: a message is indexed by its ID if sent alone, and otherwise by its batch. */
     static Set<Long> ofId(String messageId) {
         long alone = BytesHash.hash(messageId, ID_SEED);
         if (messageId.length() != MessageIdFormatter.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
@@ -67,10 +61,7 @@ final class SearchIndexHashes {
         return BytesHash.mix(BytesHash.mix(BATCH_SEED ^ producer) ^ idSeconds);
     }
 
-    /**
-     * Returns the hash of a message key. The hash does not include the topic. Otherwise a search in a thousand topics
-     * would test a thousand hashes against each Bloom filter, and would always get a false positive.
-     */
+    /** Omits the topic, or a search of 1,000 topics would test 1,000 hashes and always get a false positive. */
     static long ofKey(String key) {
         return BytesHash.hash(key, KEY_SEED);
     }

@@ -57,7 +57,6 @@ interface SearchMatcher {
         };
     }
 
-    /** Returns a matcher for the messages that have the key in any of the topics. */
     static SearchMatcher forKey(Set<Integer> topicIds, String key) {
         byte[] text = key.getBytes(StandardCharsets.UTF_8);
         List<Long> mark = List.of(SearchIndexHashes.ofKey(key));

@@ -41,11 +41,7 @@ final class SearchPageBuilder {
         }
     }
 
-    /**
-     * Builds the page.
-     *
-     * @param rest the position at which to resume, if the search stopped before the page was full
-     */
+    /** {@code rest} is the position at which to resume if the search stopped before the page was full. */
     MessageSearch.Page build(Optional<SearchPosition> rest, long readBytes, long diskBytes) {
         Optional<SearchPosition> next = isFull() ? lastPosition : rest;
         return new MessageSearch.Page(hits, next.map(SearchPosition::toString).orElse(""), readBytes, diskBytes, "");

@@ -32,7 +32,6 @@ final class SequentialLogReader {
         return diskBytes;
     }
 
-    /** Returns the number of corrupt entries that were skipped. */
     long corruptCount() {
         return corruptCount;
     }

@@ -72,10 +72,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return page.build(rest, bytes, 0);
     }
 
-    /**
-     * Returns the queue offset at which to continue after reading a range of consecutive messages. Skips the whole
-     * range if none of its messages was readable.
-     */
+    /** Returns the offset at which to continue. Skips the whole range if none of its messages was readable. */
     static long nextOffset(ConsecutiveMessageRange range, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
             return newestFirst ? range.baseOffset() : range.endOffset();
@@ -111,10 +108,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 : range.subRange(range.baseOffset(), range.baseOffset() + most);
     }
 
-    /**
-     * Reads a range of consecutive messages, newest first if requested. Omits messages that were just deleted or are
-     * corrupt on this replica.
-     */
+    /** Omits messages that were just deleted or are corrupt on this replica. */
     List<StoredMessage> read(int topicId, int queueId, ConsecutiveMessageRange range, boolean newestFirst) {
         List<StoredMessage> messages =
                 new ArrayList<>(reader.read(topicId, queueId, List.of(range), SearchPageBuilder.BYTES_MAX)
@@ -172,10 +166,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
                 .map(range -> new QueueHead(queueId, range));
     }
 
-    /**
-     * Returns the queue's next consecutive messages: those from the offset on, or those before it for a newest-first
-     * query. Returns empty if they are outside the query's time range.
-     */
+    /** Returns the messages from the offset on (before it, if newest first); empty if outside the time range. */
     private Optional<QueueHead> head(MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
         return query.newestFirst()
                 ? queues.rangeBefore(query.topicId(), queueId, offset)

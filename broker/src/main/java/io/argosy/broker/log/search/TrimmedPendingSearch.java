@@ -53,18 +53,12 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
         return isLeft[0] ? Optional.of(position(last[0])) : Optional.empty();
     }
 
-    /**
-     * Returns the lowest possible ID of a delayed or transactional message that was stored after the given log
-     * position. These IDs increase with the log position.
-     */
+    /** Returns the lowest possible ticket after the log position. Tickets increase with the position. */
     private static long ticketAfter(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.min(position.ordinal() + 1, 1 << ORDINAL_BITS);
     }
 
-    /**
-     * Returns the lowest possible ID of a delayed or transactional message that was stored at or after the given log
-     * position.
-     */
+    /** Returns the lowest possible ticket at or after the log position. */
     private static long ticketFrom(SearchPosition position) {
         return PendingMessage.ticket(position.logIndex(), 0) + Math.max(position.ordinal(), 0);
     }
@@ -91,9 +85,7 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
                 message.bytes());
     }
 
-    /**
-     * Returns the client's creation timestamp, as a substitute for the store time, which the state store does not keep.
-     */
+    /** The client's creation time substitutes for the store time, which the state store does not keep. */
     private static long bornMillis(ByteBuffer bytes) {
         try {
             Timestamp born =

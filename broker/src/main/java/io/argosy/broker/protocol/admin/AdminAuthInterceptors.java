@@ -36,26 +36,16 @@ final class AdminAuthInterceptors {
     private static final Metadata.Key<byte[]> ORIGINAL_CALLER =
             Metadata.Key.of("argosy-passed-on-by-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-    /**
-     * An internal gRPC trailer that names the resource to which access was denied. The auditing interceptor copies this
-     * name into its audit event, and removes the trailer from the response.
-     */
+    /** An internal trailer, which the auditing interceptor moves from the response into its audit event. */
     private static final Metadata.Key<byte[]> DENIED_RESOURCE =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-    /**
-     * The replica that a user's request is addressed to, from the header {@link ClientHeaders#TARGET_REPLICA}; null if
-     * any replica may respond.
-     */
+    /** The value of {@link ClientHeaders#TARGET_REPLICA}; null if any replica may respond. */
     static final Context.Key<String> TARGET_REPLICA = Context.key("argosy-target-replica");
 
     private AdminAuthInterceptors() {}
 
-    /**
-     * Returns the trailers for a permission-denied error.
-     *
-     * @param resource the resource for which the caller lacks a permission; may be empty
-     */
+    /** {@code resource} is the resource for which the caller lacks a permission; it may be empty. */
     static Metadata deniedTrailers(String resource) {
         Metadata trailers = new Metadata();
         trailers.put(DENIED_RESOURCE, resource.getBytes(StandardCharsets.UTF_8));

@@ -74,15 +74,12 @@ final class AdminCall<A> {
         end(AdminResponses.noLeader(dependencies.groupName()));
     }
 
-    /** Rejects the request with an invalid-argument error if {@code problem} is present, and returns whether it did. */
     boolean rejectIfInvalid(Optional<String> problem) {
         problem.map(AdminResponses::invalid).ifPresent(this::end);
         return problem.isPresent();
     }
 
-    /**
-     * Rejects the request with a failed-precondition error if {@code problem} is present, and returns whether it did.
-     */
+    /** Rejects the request and returns true if {@code problem} is present. */
     boolean rejectIfPreconditionFails(Optional<String> problem) {
         problem.map(AdminResponses::failedPrecondition).ifPresent(this::end);
         return problem.isPresent();
@@ -142,10 +139,7 @@ final class AdminCall<A> {
         return permanently || !supportsUndo() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
     }
 
-    /**
-     * Runs the action on this replica, unless the request is addressed to another replica of the broker group. In that
-     * case, forwards the request there.
-     */
+    /** Runs the action here, or forwards the request if it is addressed to another replica. */
     void runOnTargetReplica(Runnable action) {
         String wanted = AdminAuthInterceptors.TARGET_REPLICA.get();
         if (wanted == null) {
@@ -205,10 +199,7 @@ final class AdminCall<A> {
         }
     }
 
-    /**
-     * Runs the action on the leader, like {@link #runOnLeader(Runnable)}. If the leader does not respond quickly, sends
-     * {@code other} as a fallback response.
-     */
+    /** Like {@link #runOnLeader(Runnable)}, but sends {@code other} if the leader does not respond quickly. */
     void runOnLeaderWithFallback(A other, Runnable action) {
         RaftStatus status = dependencies.node().status();
         if (status.isLeader()) {
@@ -218,10 +209,7 @@ final class AdminCall<A> {
         }
     }
 
-    /**
-     * Forwards the request to the leader, or rejects it if it was already forwarded or no leader is known. Callable
-     * from any thread.
-     */
+    /** Rejects the request instead if it was already forwarded or no leader is known. Callable from any thread. */
     void forward(Optional<ReplicaId> leader) {
         forward(leader, PeerAdminClient.TIMEOUT, this::end);
     }

@@ -29,18 +29,12 @@ record AdminCaller(
         boolean isForwarded,
         AccessTable permissions) {
 
-    /**
-     * The length at which a permission's text is truncated in an error message. It is enough for the longest valid
-     * resource name.
-     */
+    /** Truncates a permission in an error message. Enough for the longest valid resource name. */
     private static final int PERMISSION_CHARS_MAX = 200;
 
     private static final Context.Key<AdminCaller> CURRENT = Context.key("argosy-operator");
 
-    /**
-     * Returns the caller of the request that this thread is handling. Callbacks run on other threads, so call this
-     * beforehand.
-     */
+    /** Returns the caller of this thread's request. Callbacks run on other threads, so call this beforehand. */
     static AdminCaller current() {
         AdminCaller operator = CURRENT.get();
         if (operator == null) {
@@ -66,7 +60,6 @@ record AdminCaller(
         return missingPermission(action, resource, name).isEmpty();
     }
 
-    /** Returns the permission that the caller lacks for the action, or empty if the action is allowed. */
     Optional<AccessPermission> missingPermission(Action action, Resource resource, String name) {
         // A name with this prefix is an internal consumer group, which resends the dead-letter messages of a real
         // consumer group. Check the permissions on the real consumer group instead.
@@ -82,17 +75,14 @@ record AdminCaller(
         return !isUser() || permissions.allows(user, AccessPermission.DESCRIBE_CLUSTER);
     }
 
-    /** Returns whether listings may show the topic to this caller. */
     boolean canSeeTopic(String name) {
         return isAllowed(Action.DESCRIBE, Resource.TOPIC, name);
     }
 
-    /** Returns whether listings may show the consumer group to this caller. */
     boolean canSeeGroup(String name) {
         return isAllowed(Action.DESCRIBE, Resource.GROUP, name);
     }
 
-    /** Returns the error message for a user who lacks the permission. */
     String denialText(AccessPermission lacks) {
         String shown = permissionText(lacks);
         int space = shown.indexOf(' ') + 1;

@@ -33,10 +33,7 @@ public final class AdminListener implements AutoCloseable {
     static final int REQUEST_BYTES_MAX = 1 << 20;
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
-    /**
-     * The number of threads that handle admin requests. There are several, so that a few slow list requests do not
-     * block status requests.
-     */
+    /** Several, so that a few slow list requests do not block status requests. */
     private static final int THREADS = 4;
 
     private static final int QUEUED_CALLS_MAX = 64;
@@ -93,10 +90,7 @@ public final class AdminListener implements AutoCloseable {
         server = builder.build().start();
     }
 
-    /**
-     * Returns the admin service for the client port, where requests must be signed by a user with the required
-     * permissions.
-     */
+    /** Returns the admin service for the client port, where requests must be signed by an authorized user. */
     public ServerServiceDefinition userService() {
         return userService;
     }

@@ -18,9 +18,7 @@ import java.util.function.Function;
  */
 record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInterceptor {
 
-    /**
-     * The maximum size of an admin request that a user sends to the client port. It equals the limit on the admin port.
-     */
+    /** The limit for admin requests on the client port, equal to that on the admin port. */
     private static final int REQUEST_BYTES_MAX = AdminListener.REQUEST_BYTES_MAX;
 
     private enum CallerKind {
@@ -109,11 +107,7 @@ record AdminPermissionInterceptor(AdminRpcTable rpcTable) implements ServerInter
                 .findFirst();
     }
 
-    /**
-     * Closes the call with a permission-denied error.
-     *
-     * @param resource the denied resource, for the audit event
-     */
+    /** Closes the call with a permission-denied error, and names the resource for the audit event. */
     private static <Q, A> ServerCall.Listener<Q> deny(ServerCall<Q, A> call, String resource, String reason) {
         call.close(Status.PERMISSION_DENIED.withDescription(reason), AdminAuthInterceptors.deniedTrailers(resource));
         return new ServerCall.Listener<>() {};

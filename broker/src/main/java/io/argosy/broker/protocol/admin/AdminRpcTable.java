@@ -349,7 +349,6 @@ final class AdminRpcTable {
         }));
     }
 
-    /** Adds an RPC that is not recorded in the audit log. */
     private <Q, A> void addUnauditedRpc(
             MethodDescriptor<Q, A> method, RequiredAccess<Q> access, BiConsumer<Q, AdminCall<A>> responses) {
         addRpc(method, access, AuditRule.none(), responses);
@@ -389,7 +388,6 @@ final class AdminRpcTable {
         return List.of(UndeleteHandler.newName(request));
     }
 
-    /** Wraps a handler so that it runs on the leader. */
     private static <Q, A> BiConsumer<Q, AdminCall<A>> leaderOnlyHandler(BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> call.runOnLeader(() -> responses.accept(request, call));
     }

@@ -21,10 +21,7 @@ final class AuditEventDeduplicator {
     /** Each caller's latest audit event. It is reused if the caller repeats the same admin change. */
     private final Map<String, ReusableEvent> latestByCaller = new LinkedHashMap<>();
 
-    /**
-     * Called when an admin change starts. If the caller is repeating its previous change, returns the numbers of the
-     * audit events to reuse.
-     */
+    /** Returns the numbers of the audit events to reuse if the caller is repeating its previous change. */
     synchronized List<Long> onChangeStarted(String caller, String change, long nowNanos) {
         ReusableEvent latest = latestByCaller.remove(caller);
         return latest != null && latest.changeKey.equals(change) && nowNanos - latest.timestampNanos <= WINDOW_NANOS

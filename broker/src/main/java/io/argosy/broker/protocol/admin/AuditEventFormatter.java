@@ -63,10 +63,7 @@ final class AuditEventFormatter {
             return new AuditRule<>(action, Map.of("name", "group:", "group", "group:"), false, looks);
         }
 
-        /**
-         * Returns a rule that audits on a best-effort basis, for commands that must work even when the disks are full
-         * and no audit event can be written.
-         */
+        /** For commands that must work even when the disks are full and no audit event can be written. */
         static <Q> AuditRule<Q> bestEffort(String action) {
             return bestEffort(action, request -> false);
         }
@@ -88,10 +85,7 @@ final class AuditEventFormatter {
      */
     record AuditText(String action, String resource, List<String> details, boolean auditOptional) {
 
-        /**
-         * Returns a key that identifies the admin change, so that repeated requests can share one audit event. The key
-         * is the same for all retries of a command, and for all steps of a multi-step command.
-         */
+        /** The key is the same for all retries and steps of a command, so that they can share one audit event. */
         String changeKey() {
             return action + '\n' + resource + '\n' + (isMultiStep() ? "" : details);
         }
@@ -103,11 +97,7 @@ final class AuditEventFormatter {
 
     private final ClusterSettingsApplier settings;
 
-    /**
-     * Creates a formatter.
-     *
-     * @param settings the current cluster settings, against which a requested change is compared
-     */
+    /** Creates a formatter that compares requested changes with the current cluster {@code settings}. */
     AuditEventFormatter(ClusterSettingsApplier settings) {
         this.settings = settings;
     }

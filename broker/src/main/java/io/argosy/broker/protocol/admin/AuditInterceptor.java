@@ -142,10 +142,7 @@ final class AuditInterceptor implements ServerInterceptor {
                 .build();
     }
 
-    /**
-     * Rejects an admin request whose audit event could not be recorded. The error is sent in the RPC's normal response
-     * message, so that the caller can retry where appropriate.
-     */
+    /** Rejects a request that could not be audited, in the RPC's normal response so that the caller can retry. */
     private static <A> void reject(ServerCall<?, A> call, NoteChangeResponse reason) {
         call.sendHeaders(new Metadata());
         call.sendMessage(AdminResponses.of(call.getMethodDescriptor(), reason.getStatus()));

@@ -37,10 +37,7 @@ public final class AuditRecorder {
     /** Logs one line per audit event, for external log collectors. */
     private static final Logger log = LoggerFactory.getLogger("audit");
 
-    /**
-     * The number of audit events retained for each combination of user and event kind. One user's events never evict
-     * those of another user.
-     */
+    /** The events retained per user and event kind. One user's events never evict those of another. */
     private static final int EVENTS_PER_USER = 1_000;
 
     /**
@@ -122,11 +119,7 @@ public final class AuditRecorder {
         return recordForwarded(about, outcome);
     }
 
-    /**
-     * Writes an audit event to the broker's log file.
-     *
-     * @param number the event number, or 0 if the event is not in the replicated audit log
-     */
+    /** Writes the event to the broker's log file. Its number is 0 if it is not in the replicated audit log. */
     static void logEvent(long number, ChangeNote note) {
         log.info(
                 "change={} kind={} user={} address={} what={} {} details={}",
@@ -169,7 +162,6 @@ public final class AuditRecorder {
         return noted;
     }
 
-    /** Handles an audit record that another replica forwarded. */
     void recordForwarded(NoteChangeRequest request, AdminCall<NoteChangeResponse> call) {
         propose(request, outcome -> call.respond(toResponse(outcome)));
     }
@@ -218,10 +210,7 @@ public final class AuditRecorder {
         return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT, room, kept, content);
     }
 
-    /**
-     * Parses an audit event to determine its kind and user. An event that cannot be parsed comes from a newer version,
-     * and is treated as having no user.
-     */
+    /** An event that cannot be parsed comes from a newer version, and is treated as having no user. */
     private static ChangeNote parseEvent(ByteBuffer content) {
         try {
             return ChangeNote.parseFrom(content.duplicate());

@@ -27,10 +27,7 @@ import java.util.Optional;
  */
 record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource clock) {
 
-    /**
-     * The maximum number of entries in the report of missing permissions, which lists what clients needed but did not
-     * have. To see further entries, the operator grants the listed permissions and asks again.
-     */
+    /** To see further entries, the operator grants the listed permissions and asks again. */
     private static final int MISSING_PERMISSIONS_MAX = 1000;
 
     void describe(DescribeSettingsRequest request, AdminCall<DescribeSettingsResponse> call) {

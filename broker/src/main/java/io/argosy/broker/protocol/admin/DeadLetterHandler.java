@@ -106,10 +106,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
         call.runOnLeader(() -> redriveLocally(request, filter.get(), options, call));
     }
 
-    /**
-     * Returns a check that the caller may publish to a dead-letter message's original topic, because redriving the
-     * message appends it to that topic.
-     */
+    /** The caller must be allowed to publish to a message's original topic, because a redrive appends to it. */
     private RedriveGuard redriveGuard(AdminCaller operator) {
         return topic -> !operator.isUser() || dependencies.authorizer().mayWrite(operator.user(), topic)
                 ? Optional.empty()
@@ -146,10 +143,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
         dependencies.consumeService().redrive(request.getGroup(), deadLetters, options, callback);
     }
 
-    /**
-     * Validates the consumer group's name and parses the filter. Rejects the request and returns empty if either is
-     * invalid.
-     */
+    /** Rejects the request and returns empty if the consumer group's name or the filter is invalid. */
     private static Optional<MessageFilter> parseFilter(String group, String tags, String sql, AdminCall<?> call) {
         Optional<String> problem = ResourceNames.groupNameError(group);
         if (problem.isEmpty()) {

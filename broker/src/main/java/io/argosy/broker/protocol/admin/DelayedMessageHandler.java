@@ -27,16 +27,10 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
 
     private static final int BUCKETS_MAX = 10_000;
 
-    /**
-     * The maximum number of delayed or transactional messages that one admin request looks up in the state store. That
-     * many lookups take about a second with a cold cache.
-     */
+    /** The pending messages looked up per request. That many take about a second with a cold cache. */
     static final int LOOKUPS_MAX = 100_000;
 
-    /**
-     * Lists the delayed messages that are due next. Forwards the request to the leader while this replica is still
-     * fetching the older part of its log, which may hold those messages.
-     */
+    /** Lists the messages due next. A backfilling replica may lack them, and so forwards to the leader. */
     void list(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
         if (dependencies.node().status().backfilling()) {
             call.runOnLeader(() -> listLocally(request, call));

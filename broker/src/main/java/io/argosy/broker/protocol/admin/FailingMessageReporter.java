@@ -24,18 +24,12 @@ record FailingMessageReporter(
 
     private static final Logger log = LoggerFactory.getLogger(FailingMessageReporter.class);
 
-    /**
-     * The maximum number of failing messages that are read from the log to get their IDs and keys. It is small, because
-     * a message can be as large as 4 MiB.
-     */
+    /** Limits the messages read for their IDs and keys. Small, because a message can be as large as 4 MiB. */
     private static final int MESSAGE_READS_MAX = 10;
 
     private static final long READ_SECONDS_MAX = 2;
 
-    /**
-     * Builds a description of each failing message, in the given order. Never fails: a message that cannot be read in
-     * time is reported without its ID and keys.
-     */
+    /** Keeps the order and never fails: a message that cannot be read in time lacks its ID and keys. */
     CompletableFuture<List<FailingMessage>> describe(List<FailingMessageView> failing) {
         List<CompletableFuture<FailingMessage>> all = new ArrayList<>();
         for (FailingMessageView message : failing) {

@@ -44,10 +44,7 @@ record FeatureLevelHandler(FeatureLevelComponents components, PeerAdminClient pe
                         .orElse(0L));
     }
 
-    /**
-     * Asks another replica which feature level it supports. A replica that is too old to report a level counts as
-     * supporting the lowest one.
-     */
+    /** A replica that is too old to report a feature level counts as supporting the lowest one. */
     CompletableFuture<Integer> fetchLevel(ReplicaId member) {
         return peerClient
                 .send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())

@@ -67,15 +67,11 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                         .build());
     }
 
-    /** Returns why the leader would reject the settings in the request, or empty if it would accept them. */
     Optional<String> settingsProblem(ConfigureGroupRequest request) {
         return validateRanges(request).or(() -> startPositionProblem(request.getName(), toSettings(request)));
     }
 
-    /**
-     * Returns why the consumer group's start position (earliest or latest) cannot be changed, or empty if it can. Only
-     * the leader knows the consumers, so a follower returns empty and leaves the check to the leader.
-     */
+    /** Returns why the start position cannot change. Empty on a follower, as only the leader knows consumers. */
     private Optional<String> startPositionProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
                 && !wanted.start()

@@ -20,10 +20,7 @@ final class LogLevelOverrides {
     private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
     private static final Duration DURATION_MAX = Duration.ofDays(1);
 
-    /**
-     * The name of the parent of all Argosy loggers. The levels of library loggers cannot be overridden, because
-     * libraries would log client requests, including credentials.
-     */
+    /** Only Argosy's loggers can be overridden, because libraries would log requests with their credentials. */
     private static final String PARENT_LOGGER = "io.argosy";
 
     /**

@@ -7,9 +7,7 @@ import java.util.stream.Stream;
 /** Translates between the component names of {@code argosy raft log-level --component} and package names. */
 final class LoggerNameMapper {
 
-    /**
-     * The package prefixes that are tried, in this order, to turn a component name such as "timer" into a package name.
-     */
+    /** Tried in this order to turn a component name such as "timer" into a package name. */
     private static final List<String> PACKAGE_PREFIXES = List.of(
             "io.argosy.broker.",
             "io.argosy.broker.leader.",
@@ -50,10 +48,7 @@ final class LoggerNameMapper {
                 .toList();
     }
 
-    /**
-     * Returns the sorted component names for the given logger names. Ignores loggers that are not named after an Argosy
-     * package.
-     */
+    /** Returns the sorted component names, ignoring loggers that are not named after an Argosy package. */
     static List<String> namesOf(Stream<String> loggerNames) {
         return loggerNames
                 .filter(name -> name.matches(PACKAGE_REGEX))

@@ -23,31 +23,21 @@ import java.util.Optional;
  */
 record MessageRedactionPolicy(AdminCaller caller, TopicCatalog topics) {
 
-    /**
-     * Returns whether the operator may see that messages exist in the topic, which does not include reading their
-     * content.
-     */
+    /** Returns whether the operator may see that the topic's messages exist, as opposed to their content. */
     boolean canSee(int topicId) {
         return isAllowed(Action.DESCRIBE, topicId);
     }
 
-    /** Returns whether the operator may read the content of the topic's messages. */
     boolean canRead(int topicId) {
         return isAllowed(Action.SUBSCRIBE, topicId);
     }
 
-    /**
-     * Returns the permission that the operator lacks to read the content of the topic's messages; empty if none is
-     * lacking. The operator must already be allowed to see the topic.
-     */
+    /** The operator must already be allowed to see the topic. */
     Optional<AccessPermission> missingReadPermission(int topicId) {
         return caller.missingPermission(Action.SUBSCRIBE, Resource.TOPIC, topicNameIncludingDeleted(topicId));
     }
 
-    /**
-     * Returns the topic's name, even if the topic is soft-deleted. Returns an empty string if it is deleted
-     * permanently.
-     */
+    /** Returns an empty string if the topic is deleted permanently. */
     String topicNameIncludingDeleted(int topicId) {
         return topics.topicIncludingDeleted(topicId).map(TopicView::name).orElse("");
     }
@@ -79,10 +69,7 @@ record MessageRedactionPolicy(AdminCaller caller, TopicCatalog topics) {
         }
     }
 
-    /**
-     * Returns a copy of the message without its body, keys and properties. It copies only an explicit list of fields,
-     * so that fields added by later versions stay hidden.
-     */
+    /** Omits the body, keys and properties. Copies only listed fields, so that future fields stay hidden. */
     private static Message withoutContent(Message message) {
         SystemProperties from = message.getSystemProperties();
         SystemProperties.Builder kept = SystemProperties.newBuilder()

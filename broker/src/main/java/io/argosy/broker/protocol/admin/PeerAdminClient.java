@@ -16,9 +16,7 @@ import java.util.function.Function;
 /** A client for the admin ports of the other replicas, used mainly to forward requests to the leader. */
 final class PeerAdminClient implements AutoCloseable {
 
-    /**
-     * The gRPC header that marks a request as forwarded by another replica, so that it is not forwarded a second time.
-     */
+    /** Marks a request from another replica, so that it is not forwarded a second time. */
     static final Metadata.Key<String> FORWARDED_HEADER =
             Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -35,18 +33,12 @@ final class PeerAdminClient implements AutoCloseable {
         forwardedHeaders.put(FORWARDED_HEADER, "true");
     }
 
-    /**
-     * Sends a request to another replica. The future fails with a {@link StatusRuntimeException} if the replica is
-     * unreachable.
-     */
+    /** The future fails with a {@link StatusRuntimeException} if the replica is unreachable. */
     <Q, A> CompletableFuture<A> send(ReplicaId replica, MethodDescriptor<Q, A> method, Q request) {
         return send(replica, method, request, forwardedHeaders, TIMEOUT);
     }
 
-    /**
-     * Forwards an admin request to the leader on behalf of the operator. The future fails with a
-     * {@link StatusRuntimeException} if the leader is unreachable.
-     */
+    /** Acts for the operator. The future fails with {@link StatusRuntimeException} if the leader is unreachable. */
     <Q, A> CompletableFuture<A> forward(
             ReplicaId leader, AdminCaller operator, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         Metadata headers = AdminAuthInterceptors.originalCallerHeaders(operator);

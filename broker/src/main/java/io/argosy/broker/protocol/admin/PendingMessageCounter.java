@@ -16,10 +16,7 @@ import java.util.function.Predicate;
  */
 record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
 
-    /**
-     * The ratio between two limits of one scan: the index rows that it may visit, and the messages that it may look up.
-     * Visiting a row costs much less than looking up the row's message.
-     */
+    /** The ratio of a scan's row limit to its lookup limit. Visiting a row costs much less than a lookup. */
     private static final int ROWS_PER_LOOKUP = 20;
 
     /**
@@ -85,10 +82,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
         TRUNCATED
     }
 
-    /**
-     * Builds a histogram of delivery times: calls {@code message} with the time bucket index of each delayed message
-     * that is due within the buckets. Overdue messages belong to the first bucket.
-     */
+    /** Passes the bucket index of each message due within the buckets. Overdue ones belong to the first bucket. */
     Accuracy countPerBucket(long fromMillis, long spanMillis, int spans, IntConsumer message) {
         long[] rows = {0};
         pendingTable.scan(0, fromMillis + spanMillis * spans, due -> {
@@ -111,10 +105,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
         return rows[0] > scanLimit ? Accuracy.INCLUDES_RECALLED : Accuracy.EXACT;
     }
 
-    /**
-     * Returns a note for the operator on which counts of delayed messages are inexact, or an empty string if all are
-     * exact.
-     */
+    /** Tells the operator which counts are inexact; an empty string if all are exact. */
     String accuracyWarning(Accuracy accuracy, DelayedCount delayed) {
         List<String> caveats = new ArrayList<>();
         if (accuracy != Accuracy.EXACT) {
@@ -133,7 +124,6 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
         return String.join("; ", caveats);
     }
 
-    /** Returns the maximum number of index rows that one scan visits. */
     private long rowsMax() {
         return (long) ROWS_PER_LOOKUP * scanLimit;
     }

@@ -33,7 +33,6 @@ record PendingMessageSummary(String id, List<String> keys, String unreadableReas
         }
     }
 
-    /** Returns the message ID, or the reason why it is unknown. */
     String messageIdOrUnreadableReason() {
         return unreadableReason.isEmpty() ? id : unreadableReason;
     }

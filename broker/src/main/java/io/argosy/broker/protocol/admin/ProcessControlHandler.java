@@ -23,17 +23,12 @@ final class ProcessControlHandler {
 
     private static final Logger log = LoggerFactory.getLogger(ProcessControlHandler.class);
 
-    /**
-     * How long a drained replica avoids becoming leader. The drain expires so that a replica can lead again even if no
-     * operator ends it.
-     */
+    /** A drain expires, so that the replica can lead again even if no operator ends it. */
     private static final Duration DRAIN_DURATION = Duration.ofHours(1);
 
     private final AdminDependencies.ProcessControls controls;
 
-    /**
-     * The temporary overrides of log levels; empty if the broker is embedded in a program that does not use Logback.
-     */
+    /** Empty if the broker is embedded in a program that does not use Logback. */
     private final Optional<LogLevelOverrides> levels;
 
     ProcessControlHandler(AdminDependencies.ProcessControls controls) {

@@ -83,10 +83,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
         };
     }
 
-    /**
-     * Encodes a new replica's client and admin addresses for the Raft membership entry. The other replicas learn these
-     * addresses only from that entry.
-     */
+    /** Encodes the addresses for the Raft membership entry, the only place where other replicas learn them. */
     private static String encodeAddresses(HostPort client, HostPort admin) {
         return AdminDependencies.CLIENT_ADDRESS_PREFIX + client + "," + AdminDependencies.ADMIN_ADDRESS_PREFIX + admin;
     }

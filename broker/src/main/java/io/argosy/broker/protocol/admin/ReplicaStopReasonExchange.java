@@ -22,16 +22,10 @@ public final class ReplicaStopReasonExchange {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaStopReasonExchange.class);
 
-    /**
-     * How long a stopping replica waits for the other replicas to acknowledge its stop reason. The process must exit
-     * even if none responds.
-     */
+    /** Limits the wait for acknowledgements, because the process must exit even if no replica responds. */
     private static final long TIMEOUT_MILLIS = 500;
 
-    /**
-     * A replica may keep responding for this long after it has reported that it is stopping. If it responds later than
-     * that, it is assumed to have restarted.
-     */
+    /** A replica that responds later than this after reporting its stop is assumed to have restarted. */
     private static final long GRACE_MILLIS = 5_000;
 
     private final InstantSource clock;
@@ -46,18 +40,12 @@ public final class ReplicaStopReasonExchange {
         this.clock = clock;
     }
 
-    /**
-     * Sets the function that sends this replica's stop reason to all other replicas. Its future completes when all have
-     * responded.
-     */
+    /** The function sends the stop reason to all other replicas, and completes when all have responded. */
     void setBroadcaster(Function<StoppedReplica, Future<?>> tellAll) {
         broadcaster = tellAll;
     }
 
-    /**
-     * Sends the stop reason to the other replicas and waits briefly. Never throws, because the caller is about to exit
-     * the process.
-     */
+    /** Sends the stop reason to the other replicas and waits briefly. Never throws, as the process is exiting. */
     public void announce(int replicaId, int exitCode, String reason) {
         try {
             broadcaster

@@ -52,16 +52,10 @@ import java.util.stream.IntStream;
 /** Handles the admin requests that create, alter, delete, list, describe and spread topics. */
 record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
-    /**
-     * The maximum number of a topic's queues that are inspected to find its newest message. Each queue costs a state
-     * store lookup, and a sample suffices because producers use all queues.
-     */
+    /** Finding the newest message costs a lookup per queue. A sample suffices, because producers use all queues. */
     private static final int INSPECTED_QUEUES_MAX = 256;
 
-    /**
-     * The maximum product of consumer groups and new queues when a topic is extended to another broker group. The limit
-     * is needed because a single log entry writes a state store row for each combination.
-     */
+    /** Limits consumer groups times new queues, because one log entry writes a state store row for each pair. */
     private static final int EXTEND_GROUP_QUEUE_PAIRS_MAX = 200_000;
 
     private static final int EXTEND_REQUEST_BYTES_MAX = 1 << 20;
@@ -199,7 +193,6 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         return response.build();
     }
 
-    /** Converts the failed outcome of a topic command to an error status. */
     private AdminStatus failureStatus(TopicCommandOutcome outcome) {
         if (outcome instanceof TopicCommandOutcome.Missing missing) {
             return noSuchTopic(missing.name());
@@ -297,7 +290,6 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                                 + " queues, and the number of queues cannot be reduced"));
     }
 
-    /** Counts the topic's messages that were stored before the given time. */
     private long countMessagesStoredBefore(String name, long millis) {
         QueueIndex queues = dependencies.state().queues();
         return dependencies.topics().topic(name).stream()

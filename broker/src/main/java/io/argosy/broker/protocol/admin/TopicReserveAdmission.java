@@ -137,7 +137,6 @@ record TopicReserveAdmission(
                 + ByteSizes.format(Math.max(0, problem.limitBytes() - problem.bytesReservedByOtherTopics()));
     }
 
-    /** Returns the error for a reserve that does not fit. */
     AdminStatus rejection(ReserveTooLarge problem) {
         String raise = problem.namespace().isEmpty()
                 ? "enlarge the log: the pool is 10% of the log limit (raft.maxBytes), up to "

@@ -18,10 +18,7 @@ import java.util.Optional;
 /** Handles the admin requests that list, commit and roll back open transactions. */
 record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
 
-    /**
-     * Lists the open transactions. Only the leader knows how often their producers were asked for the outcome. If no
-     * leader responds, this replica lists the transactions without that information.
-     */
+    /** Lists the open transactions. Only the leader knows their check counts, omitted if it does not respond. */
     void list(ListTransactionsRequest request, AdminCall<ListTransactionsResponse> call) {
         int limit = AdminResponses.pageSize(request.getLimit());
         long nowMillis = clock.millis();

@@ -140,10 +140,7 @@ final class UndrainedDataScanner {
         }
     }
 
-    /**
-     * Counts delayed messages and open transactions. Ignores those of deleted topics, which stay in the state store
-     * until they are due.
-     */
+    /** Ignores the messages of deleted topics, which stay in the state store until they are due. */
     private void countPendingMessages(int looksMax) {
         long all = state.pending().totals().messages();
         if (all == 0) {

@@ -36,10 +36,7 @@ public final class BrokerGroupConnections implements AutoCloseable {
     /** A broker group and the admin address of its leader, or of any connected replica if it has no leader. */
     record Target(String group, String address) {}
 
-    /**
-     * Returns the other broker groups that have a connected replica, sorted by name. Those without a leader are
-     * included, because any replica can serve the settings.
-     */
+    /** Returns the other connected broker groups, sorted. Any replica serves settings, so no leader is needed. */
     List<Target> targets() {
         return otherGroups.get().stream()
                 .flatMap(group -> address(group).map(address -> new Target(group.name(), address)).stream())

@@ -26,10 +26,7 @@ public final class ClusterSettingsSync {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterSettingsSync.class);
 
-    /**
-     * Polls normally go to the broker group that owns the cluster settings. One poll in this many goes to one of the
-     * others, in rotation, to discover whether the owner has changed.
-     */
+    /** One poll in this many goes to a non-owner of the settings, in rotation, to discover a change of owner. */
     private static final int NON_OWNER_POLL_PERIOD = 5;
 
     private final LeaderWiring leader;

@@ -33,10 +33,7 @@ public final class GroupNameTenureTracker {
     /** A broker group loses its claim to its name at a name server if it has not registered there for this long. */
     static final Duration CLAIM_EXPIRY = Duration.ofDays(1);
 
-    /**
-     * A gap this long between two accepted registrations counts as an outage; normally they are a second apart. An
-     * outage does not count toward the time for which the broker group has held its name.
-     */
+    /** A gap this long between registrations, normally a second apart, does not count toward the name's tenure. */
     private static final long OUTAGE_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SAVE_INTERVAL_SECONDS = TimeUnit.HOURS.toSeconds(1);
@@ -100,10 +97,7 @@ public final class GroupNameTenureTracker {
         agesByNameServer.put(words[0], held);
     }
 
-    /**
-     * Returns for how many seconds the broker group has been registered with the name server, or 0 if it was not
-     * registered there within the last day.
-     */
+    /** Returns 0 if the broker group was not registered with the name server within the last day. */
     long registrationAgeSeconds(HostPort nameServer, UUID group) {
         RegistrationAge held = agesByNameServer.get(nameServer.toString());
         if (held == null || !held.group.equals(group)) {

@@ -72,10 +72,7 @@ final class NameServerLink {
         return state;
     }
 
-    /**
-     * Returns whether this replica is registered with the name server, but the name server has not yet acknowledged the
-     * given version of the topic list.
-     */
+    /** Returns whether this replica is registered, but this version of the topic list is not acknowledged yet. */
     boolean isLagging(long topicsVersion) {
         return state.status() == RegistrationStatus.REGISTERED
                 && attempt.filter(current -> !current.unresponsive && current.acknowledgedVersion < topicsVersion)
@@ -150,10 +147,7 @@ final class NameServerLink {
         private long acknowledgedVersion = -1;
         private boolean unresponsive;
 
-        /**
-         * The version of the topic list in each registration update that the name server has not responded to yet,
-         * oldest first.
-         */
+        /** The topic list version of each unanswered registration update, oldest first. */
         private final Queue<Long> versionsInFlight = new ArrayDeque<>();
 
         ConnectionAttempt(ManagedChannel channel) {
@@ -186,10 +180,7 @@ final class NameServerLink {
             }
         }
 
-        /**
-         * Sends the registration changes that the name server has not been sent yet, and returns whether there were
-         * any.
-         */
+        /** Sends the unsent registration changes, and returns whether there were any. */
         boolean reportChanges(TopicChangeHistory history, GroupFence fence) {
             if (stream.isEmpty() || !(needsFullUpdate || history.hasNewerThan(sentVersion))) {
                 return false;

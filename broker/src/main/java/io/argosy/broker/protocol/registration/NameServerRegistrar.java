@@ -33,10 +33,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     private static final int QUEUED_CHANGES_MAX = 4096;
     private static final long CHECK_INTERVAL_MILLIS = 1000;
 
-    /**
-     * How often {@link #whenRegistered} checks whether the name servers know a topic, and how long it waits between
-     * checks. Together they give a timeout of two seconds.
-     */
+    /** The number of checks in {@link #whenRegistered} and their interval, which give a timeout of two seconds. */
     private static final int REGISTRATION_CHECKS_MAX = 400;
 
     private static final long REGISTRATION_CHECK_MILLIS = 5;
@@ -105,10 +102,7 @@ public final class NameServerRegistrar implements AutoCloseable {
                 this::poll, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * Sends an early heartbeat if this replica's membership, the replica addresses or the retry policies have changed.
-     * These are polled because they have no change listeners.
-     */
+    /** Sends an early heartbeat if the membership, addresses or retry policies changed; they have no listeners. */
     private void poll() {
         if (raftState.get().isPresent() != registering || (registering && hasChanged())) {
             heartbeat();
@@ -207,9 +201,7 @@ public final class NameServerRegistrar implements AutoCloseable {
                 .anyMatch(server -> NameServerState.isSecretMismatch(server.detail()));
     }
 
-    /**
-     * Returns why this replica's registration is rejected, if at least one name server rejects it and none accepts it.
-     */
+    /** Returns why the registration is rejected, if at least one name server rejects it and none accepts it. */
     public Optional<String> rejectionReason() {
         List<NameServerState> all = nameServers();
         return all.stream().anyMatch(server -> server.status() == NameServerState.RegistrationStatus.REGISTERED)
@@ -291,10 +283,7 @@ public final class NameServerRegistrar implements AutoCloseable {
         }
     }
 
-    /**
-     * Builds a complete registration for a name server. The version of the topic list is read before the list itself. A
-     * concurrent topic change is therefore never missed. It may be sent twice, which is harmless.
-     */
+    /** Reads the version before the topic list, so a concurrent change is never missed, only harmlessly resent. */
     private Optional<RegistrationUpdate> fullState(HostPort nameServer) {
         long version = topics.version();
         return raftState

@@ -16,10 +16,7 @@ public record NameServerState(HostPort address, RegistrationStatus status, Strin
         this(address, status, detail, EncryptionInfo.getDefaultInstance());
     }
 
-    /**
-     * Returns whether the text of a registration failure means that the name server has a different cluster secret. The
-     * text starts with the failed call's gRPC status.
-     */
+    /** Returns whether a failure's text, which starts with its gRPC status, means a different cluster secret. */
     public static boolean isSecretMismatch(String detail) {
         return detail.startsWith("UNAUTHENTICATED")
                 && PeerCertificateError.describeCertificateProblem(detail).isEmpty();

@@ -20,10 +20,7 @@ public final class SettingsSyncStartupGate {
 
     private static final Logger log = LoggerFactory.getLogger(SettingsSyncStartupGate.class);
 
-    /**
-     * A new broker group logs a warning if it still lacks the cluster settings after this many polls. At two polls a
-     * second, that is 30 seconds.
-     */
+    /** The polls without cluster settings before a warning is logged: 30 seconds at two polls a second. */
     static final int POLLS_MAX = 60;
 
     private final ClusterSettingsApplier settings;
@@ -80,20 +77,14 @@ public final class SettingsSyncStartupGate {
         }
     }
 
-    /**
-     * Logs a warning if this new broker group has rejected clients for too long for lack of the cluster settings. Call
-     * it about twice a second, from one thread.
-     */
+    /** Warns if clients have been rejected for too long. Call it about twice a second, from one thread. */
     void poll() {
         if (!isOpen() && ++pollCount == POLLS_MAX) {
             log.warn("{}", clientRejectionReason());
         }
     }
 
-    /**
-     * Returns why this new broker group still rejects clients, and how to fix that. Returns empty if it accepts
-     * clients, and during its first 30 seconds.
-     */
+    /** Returns why clients are still rejected and the fix; empty if they are not, or in the first 30 seconds. */
     public Optional<String> stillClosedWarning() {
         return isOpen() || pollCount < POLLS_MAX ? Optional.empty() : Optional.of(clientRejectionReason());
     }

@@ -26,10 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class TopicAndGroupSettingsSync {
     private static final Logger log = LoggerFactory.getLogger(TopicAndGroupSettingsSync.class);
 
-    /**
-     * New brokers wait for the settings of topics and consumer groups before they accept clients. After this many
-     * polls, they stop waiting and copy the settings later. At two polls a second, that is 10 seconds.
-     */
+    /** After this many polls (10 s at two a second), a new broker accepts clients and copies the settings later. */
     private static final int POLLS_MAX = 20;
 
     private final SettingsSynchronizer synchronizer;
@@ -81,10 +78,7 @@ public final class TopicAndGroupSettingsSync {
                 .toList();
     }
 
-    /**
-     * Asks the next broker group in turn for newer topic and consumer group settings. Call it about twice a second,
-     * from one thread.
-     */
+    /** Asks the next broker group in turn for newer settings. Call it about twice a second, from one thread. */
     public void poll() {
         boolean isNew = !initialSyncDone && synchronizer.topics().version() == 0;
         List<String> addresses = enabled.getAsBoolean() || isNew ? sourceAddresses() : List.of();
@@ -153,10 +147,7 @@ public final class TopicAndGroupSettingsSync {
                     });
         }
 
-        /**
-         * Proposes the settings in another broker group's response that are newer than the local ones. Completes with
-         * true once this replica has applied all of them.
-         */
+        /** Completes with true once this replica has applied all of the page's newer settings. */
         private CompletableFuture<Boolean> proposeNewerSettings(ListChangedSettingsResponse page) {
             List<Command> news = new ArrayList<>();
             for (ByteString copy : page.getCopiesList()) {

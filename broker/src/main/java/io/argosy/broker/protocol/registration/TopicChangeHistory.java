@@ -42,15 +42,11 @@ final class TopicChangeHistory {
         changes.clear();
     }
 
-    /** Returns whether this history contains a change after the given version. */
     boolean hasNewerThan(long version) {
         return !changes.isEmpty() && changes.getLast().version() > version;
     }
 
-    /**
-     * Returns the last change of each topic since the given version, or empty if the history does not reach back that
-     * far.
-     */
+    /** Returns each topic's last change since the version; empty if the history does not reach back that far. */
     Optional<Delta> changesSince(long version, GroupFence fence) {
         if (changes.isEmpty() || changes.getFirst().version() > version + 1) {
             return Optional.empty();

@@ -41,10 +41,7 @@ import java.util.function.Consumer;
 record AdminChangeHandler(
         AdminQueryHandler adminQueries, BooleanSupplier isLeader, TopicRegistrationWaiter registrationWaiter) {
 
-    /**
-     * The pause duration for a consumer group that an admin tool disables. It is ten years, so that the pause in effect
-     * lasts until an operator ends it.
-     */
+    /** Ten years, so that a consumer group that an admin tool disables stays paused until an operator acts. */
     private static final long INDEFINITE_PAUSE_MILLIS = Duration.ofDays(3650).toMillis();
 
     /** The default number of times that RocketMQ's clients and admin tools let a failed message be redelivered. */
@@ -52,7 +49,6 @@ record AdminChangeHandler(
 
     // ---- topics ----
 
-    /** Creates the topic, or alters it if it exists. */
     void createOrAlterTopic(RemotingRequest request) {
         String name = request.stringField("topic");
         int queues = queueCount(request);
@@ -112,10 +108,7 @@ record AdminChangeHandler(
 
     // ---- consumer groups ----
 
-    /**
-     * Creates or configures a consumer group. RocketMQ's admin tools always send all settings, not only the changed
-     * ones.
-     */
+    /** RocketMQ's admin tools always send all settings, not only the changed ones. */
     void createOrConfigureGroup(RemotingRequest request) {
         RemotingJson settings = request.body();
         AdminAttributeParser.checkGroup(settings.getObject("attributes").toStringMap());
@@ -146,10 +139,7 @@ record AdminChangeHandler(
         });
     }
 
-    /**
-     * Deletes a consumer group. A missing consumer group is not an error, because RocketMQ's dashboard sends this
-     * request several times: once for each broker name that this broker advertises.
-     */
+    /** A missing consumer group is not an error, as RocketMQ's dashboard sends this once per broker name. */
     void deleteGroup(RemotingRequest request) {
         var delete = DeleteGroupRequest.newBuilder().setName(request.stringField("groupName"));
         submitChange(
@@ -192,10 +182,7 @@ record AdminChangeHandler(
         }
     }
 
-    /**
-     * Moves the consumer group's offsets backward only: queues in which the requested offset is not below the current
-     * one are left unchanged.
-     */
+    /** Leaves a queue unchanged unless the requested offset is below the current one. */
     private void seekBackwardOnly(RemotingRequest request, SeekGroupRequest.Builder seek) {
         seek(request, seek.clone().setDryRun(true), would -> {
             List<SoughtQueue> back = would.stream()

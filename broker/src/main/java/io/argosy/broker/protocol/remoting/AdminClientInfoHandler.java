@@ -59,10 +59,7 @@ record AdminClientInfoHandler(
         });
     }
 
-    /**
-     * Returns a consumer group's subscription to a topic as JSON. Only the first of the group's filters is included,
-     * because admin tools can show only one per topic.
-     */
+    /** Includes only the first filter, because admin tools can show only one per topic. */
     private static String subscriptionJson(String topic, List<GroupFilter> filters) {
         GroupFilter filter = filters.stream()
                 .filter(groupFilter -> groupFilter.getTopic().equals(topic))
@@ -102,11 +99,7 @@ record AdminClientInfoHandler(
                 .collect(Collectors.joining(",", "\"connectionSet\":[", "]"));
     }
 
-    /**
-     * Lists the connected clients that the operator is permitted to see.
-     *
-     * @param group a consumer group; empty for all clients
-     */
+    /** Lists the consumer group's connected clients that the operator may see. An empty name means all clients. */
     private static void listClients(
             RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> callback) {
         var query = ListClientsRequest.newBuilder().setGroup(group);
@@ -134,10 +127,7 @@ record AdminClientInfoHandler(
      */
     private record Member(RemotingClientSessions sessions, String group) {}
 
-    /**
-     * Responds with the queues and settings of a consumer. A request for a thread dump also requires the permission to
-     * manage the consumer group.
-     */
+    /** Responds with a consumer's queues and settings. A thread dump needs permission to manage its group. */
     void queryConsumerRunningInfo(RemotingRequest request) {
         boolean threads = request.booleanField("jstackEnable");
         if (threads) {
@@ -187,10 +177,7 @@ record AdminClientInfoHandler(
         }
     }
 
-    /**
-     * Finds the connected remoting consumer that the request names. The request may give the consumer's own client ID.
-     * It may also give the longer ID that client listings show, which includes the consumer group.
-     */
+    /** Accepts the consumer's own client ID, or the longer ID with its consumer group that listings show. */
     private void findConsumer(RemotingRequest request, Consumer<Member> callback) {
         String group = request.stringField("consumerGroup");
         String id = request.stringField("clientId");

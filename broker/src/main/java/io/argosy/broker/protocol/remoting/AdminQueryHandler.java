@@ -52,10 +52,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
 
     // ---- topics ----
 
-    /**
-     * Responds with all topic names. It adds a retry topic name for each consumer group, because RocketMQ's admin tools
-     * discover consumer groups from these names.
-     */
+    /** Adds a retry topic per consumer group, because RocketMQ's admin tools discover groups from these names. */
     void listTopicNames(RemotingRequest request) {
         listTopicsAndGroups(request, false, (topics, groups) -> {
             TreeSet<String> names = new TreeSet<>();
@@ -81,10 +78,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
                 response -> request.respondOk(topicSettingsJson(response.getTopic())));
     }
 
-    /**
-     * Returns the settings of a topic as JSON. RocketMQ's dashboard sends all these settings back when a user changes
-     * one.
-     */
+    /** RocketMQ's dashboard sends all these settings back when a user changes one. */
     private static String topicSettingsJson(TopicInfo topic) {
         int permission = switch (topic.getPermission()) {
             case TOPIC_PERMISSION_NONE -> 0;
@@ -148,10 +142,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
         });
     }
 
-    /**
-     * Returns the settings of a consumer group as JSON. RocketMQ's dashboard sends all these settings back when a user
-     * changes one.
-     */
+    /** RocketMQ's dashboard sends all these settings back when a user changes one. */
     private static String groupSettingsJson(String name, int attempts, boolean isPaused) {
         return "{\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
                 + ",\"consumeFromMinEnable\":true,\"groupName\":" + RemotingJson.quoted(name)
@@ -181,17 +172,12 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
         });
     }
 
-    /**
-     * Fetches a consumer group's description from the admin service.
-     *
-     * @param callback receives an empty response if the group does not exist
-     */
+    /** The callback receives an empty response if the consumer group does not exist. */
     static void describeGroup(RemotingRequest request, String group, Consumer<DescribeGroupResponse> callback) {
         var query = DescribeGroupRequest.newBuilder().setName(group).build();
         callAdmin(request, AdminGrpc.getDescribeGroupMethod(), query, callback);
     }
 
-    /** Lists all topics and then all consumer groups. */
     static void listTopicsAndGroups(
             RemotingRequest request, boolean figures, BiConsumer<ListTopicsResponse, ListGroupsResponse> callback) {
         listTopics(request, figures, topics -> listGroups(request, figures, groups -> callback.accept(topics, groups)));
@@ -267,7 +253,6 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> maxAttemptsLo
         return messageQueueJson(brokerName(), topic, queueId);
     }
 
-    /** Returns RocketMQ's {@code MessageQueue} as JSON. */
     static String messageQueueJson(String broker, String topic, long queueId) {
         return "{\"brokerName\":" + RemotingJson.quoted(broker) + ",\"queueId\":" + queueId + ",\"topic\":"
                 + RemotingJson.quoted(topic) + '}';

@@ -172,7 +172,6 @@ final class AdminStatisticsHandler {
         return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + formatDecimal(perSecond) + '}';
     }
 
-    /** Responds with the offsets of a consumer group in each queue. */
     void queryConsumerProgress(RemotingRequest request) {
         String group = request.stringField("consumerGroup");
         String topic = request.stringFieldOr("topic", "");
@@ -193,11 +192,7 @@ final class AdminStatisticsHandler {
                 + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
     }
 
-    /**
-     * Fetches a consumer group's progress in each of its queues.
-     *
-     * @param topic the topic to include; empty for all topics of the group
-     */
+    /** An empty {@code topic} selects all topics of the consumer group. */
     private static void fetchQueueProgress(
             RemotingRequest request, String group, String topic, Consumer<List<GroupQueueInfo>> callback) {
         AdminQueryHandler.describeGroup(

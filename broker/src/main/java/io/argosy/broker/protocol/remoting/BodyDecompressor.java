@@ -14,7 +14,6 @@ import net.jpountz.lz4.LZ4FrameInputStream;
  */
 final class BodyDecompressor {
 
-    /** The bit in a remoting message's system flags that marks a compressed body. */
     static final int COMPRESSED_FLAG = 1;
 
     private static final int CODEC_SHIFT = 8;

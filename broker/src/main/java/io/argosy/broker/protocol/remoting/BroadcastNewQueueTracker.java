@@ -17,17 +17,11 @@ import java.util.function.ToIntFunction;
  */
 final class BroadcastNewQueueTracker {
 
-    /**
-     * How long a newly added queue is tracked: ten times the clients' route refresh interval. If the consumer has not
-     * pulled the queue on this connection by then, it is assumed to pull from another replica.
-     */
+    /** Ten route refresh intervals. A new queue not pulled here by then is presumably pulled at another replica. */
     static final Duration RETENTION = Duration.ofMinutes(5);
 
     private static final class Topic {
-        /**
-         * The number of the topic's queues that the consumer already knows. Queues with this ID or higher count as
-         * newly added.
-         */
+        /** Queues with this ID or higher count as newly added. */
         int knownQueueCount;
 
         int queueCount;
@@ -42,10 +36,7 @@ final class BroadcastNewQueueTracker {
 
     private final InstantSource clock;
 
-    /**
-     * The tracking state of each subscribed topic. Guarded by this, because heartbeats and pulls are handled on
-     * different threads.
-     */
+    /** Guarded by this, because heartbeats and pulls are handled on different threads. */
     private final Map<String, Topic> topics = new HashMap<>();
 
     BroadcastNewQueueTracker(InstantSource clock) {

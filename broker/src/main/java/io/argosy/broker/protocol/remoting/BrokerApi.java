@@ -18,9 +18,6 @@ public interface BrokerApi
                 TopicCreator,
                 DeadLetterWriteApi {
 
-    /**
-     * The placeholder queue ID in a send result, used if the leader runs an older version that does not report the
-     * queue.
-     */
+    /** The queue ID in a send result if the leader runs an older version that does not report the queue. */
     int UNKNOWN_QUEUE = -1;
 }

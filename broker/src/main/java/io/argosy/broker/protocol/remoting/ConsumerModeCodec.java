@@ -24,11 +24,7 @@ final class ConsumerModeCodec {
 
     private ConsumerModeCodec() {}
 
-    /**
-     * Parses a consumer's mode from its heartbeat.
-     *
-     * @param consumer an element of the heartbeat's {@code consumerDataSet}
-     */
+    /** Parses an element of a heartbeat's {@code consumerDataSet}. */
     static ConsumerMode parse(RemotingJson consumer) {
         return ConsumerMode.newBuilder()
                 .setBroadcasting(
@@ -45,10 +41,7 @@ final class ConsumerModeCodec {
         return START_POSITIONS.subList(0, 4).contains(mode.getStartPosition());
     }
 
-    /**
-     * Returns the enum name in a heartbeat field, which may hold the name or its index. Returns an empty string for a
-     * missing or unknown value.
-     */
+    /** The field may hold the name or its index. Returns an empty string for a missing or unknown value. */
     private static String enumName(RemotingJson consumer, String field, List<String> names) {
         String value = consumer.text(field).orElse("");
         for (int i = 0; i < names.size(); i++) {
@@ -59,10 +52,7 @@ final class ConsumerModeCodec {
         return "";
     }
 
-    /**
-     * Formats a consumer's start position, type and message model as JSON members, without the enclosing braces. Admin
-     * tools require all three, so an unknown value is replaced by RocketMQ's default.
-     */
+    /** Returns JSON members without braces. Admin tools need all three, so unknown ones get RocketMQ's default. */
     static String toJson(ConsumerMode mode) {
         String start = mode.getStartPosition().isEmpty() ? START_POSITIONS.get(0) : mode.getStartPosition();
         return "\"consumeFromWhere\":" + RemotingJson.quoted(start)

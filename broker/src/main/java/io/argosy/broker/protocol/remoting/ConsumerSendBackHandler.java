@@ -36,10 +36,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     /** The default number of times that RocketMQ's clients let a failed message be redelivered. */
     private static final int DEFAULT_RETRIES = 16;
 
-    /**
-     * The RocketMQ delay level (an index into a fixed list of delays) for the first retry of a failed message. Level 3
-     * is 10 seconds.
-     */
+    /** The RocketMQ delay level of a failed message's first retry. Level 3 is 10 seconds. */
     private static final int FIRST_DELAY_LEVEL = 3;
 
     void sendBack(RemotingRequest request) {
@@ -60,10 +57,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         });
     }
 
-    /**
-     * Returns the error for a failed message that cannot be found. After this error, a Java client sends a copy to the
-     * retry topic itself, and other clients retry the message locally.
-     */
+    /** After this error, a Java client sends a copy to the retry topic itself, and other clients retry locally. */
     private static RemotingResponseCode.RejectedException notFoundError() {
         return new RemotingResponseCode.RejectedException(
                 RemotingResponseCode.ERROR, "the message is no longer stored, or is not in that topic");

@@ -19,17 +19,10 @@ final class DedupSenderIdAllocator {
     private long lastId;
     private long currentSenderId;
 
-    /**
-     * The hashes of the message IDs that were sent with the current sender ID. A hash collision is harmless: it only
-     * starts a new sender ID.
-     */
+    /** For the current sender ID. A hash collision is harmless: it only starts a new sender ID. */
     private Set<Integer> sentMessageIdHashes = new HashSet<>();
 
-    /**
-     * Creates the allocator.
-     *
-     * @param first the initial sender ID, which is random so that different broker processes use different sender IDs
-     */
+    /** The {@code first} sender ID is random, so that different broker processes use different IDs. */
     DedupSenderIdAllocator(long first) {
         lastId = first;
         currentSenderId = first;
@@ -40,7 +33,6 @@ final class DedupSenderIdAllocator {
         return ++lastId;
     }
 
-    /** Returns the sender ID for a send request with these message IDs. */
     synchronized long senderIdOf(List<String> messageIds) {
         if (sentMessageIdHashes.size() >= IDS_MAX
                 || messageIds.stream().anyMatch(id -> sentMessageIdHashes.contains(id.hashCode()))) {

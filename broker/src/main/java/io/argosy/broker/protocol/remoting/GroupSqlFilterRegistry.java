@@ -17,10 +17,7 @@ final class GroupSqlFilterRegistry {
 
     private record Member(Object session, Subscription subscription) {}
 
-    /**
-     * The members of each consumer group, by the group's full name. Each list is non-empty, and its last member is the
-     * one that subscribed most recently.
-     */
+    /** By full consumer group name. Each list is non-empty, and ends with the most recent subscriber. */
     private final Map<String, List<Member>> members = new HashMap<>();
 
     /** Records a subscription that the leader has authorized. */
@@ -36,10 +33,7 @@ final class GroupSqlFilterRegistry {
         });
     }
 
-    /**
-     * Returns the SQL filter for the topic in the consumer group's most recent subscription. Tag filters are not
-     * returned, because clients apply those themselves.
-     */
+    /** Returns the SQL filter of the most recent subscription. Clients apply tag filters themselves. */
     synchronized Optional<RawFilterExpression> find(String group, String topic) {
         return Optional.ofNullable(members.get(group))
                 .flatMap(all -> RemotingClientSessions.filter(all.get(all.size() - 1).subscription, topic))

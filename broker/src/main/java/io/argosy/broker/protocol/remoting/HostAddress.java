@@ -11,10 +11,7 @@ import java.nio.ByteBuffer;
  */
 record HostAddress(ByteString bytes) {
 
-    /**
-     * The placeholder {@code 0.0.0.0:0}, used when the client could not decode the real address. Message IDs issued by
-     * earlier versions also contain it.
-     */
+    /** {@code 0.0.0.0:0}, for clients that could not decode the real address. Also in older versions' IDs. */
     static final HostAddress NONE = ofIpv4(0);
 
     static HostAddress of(InetAddress address, int port) {
@@ -25,11 +22,7 @@ record HostAddress(ByteString bytes) {
                 .flip()));
     }
 
-    /**
-     * Creates an IPv4 address with a port.
-     *
-     * @param addressAndPort the IPv4 address in the upper 32 bits, and the port in the lower 32 bits
-     */
+    /** The address is in the upper 32 bits, and the port in the lower 32 bits. */
     static HostAddress ofIpv4(long addressAndPort) {
         return new HostAddress(ByteString.copyFrom(
                 ByteBuffer.allocate(Long.BYTES).putLong(addressAndPort).flip()));

@@ -13,10 +13,7 @@ import java.util.Map;
  */
 final class MessageRateTracker {
 
-    /**
-     * The maximum total number of counters, where each topic and each (consumer group, topic) pair has one. Beyond this
-     * limit, the least recently queried counter is evicted.
-     */
+    /** Each topic and each (consumer group, topic) pair has a counter. The least recently queried is evicted. */
     static final int COUNTERS_MAX = 5000;
 
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
@@ -24,10 +21,7 @@ final class MessageRateTracker {
     /** The number of hourly samples, enough to reach back to the start of yesterday. */
     private static final int HOURS_MAX = 50;
 
-    /**
-     * The minimum interval over which a rate is computed. Admin tools query several times in quick succession, which
-     * would otherwise give meaningless rates.
-     */
+    /** The minimum interval for a rate. Admin tools query in bursts, which would give meaningless rates. */
     private static final long INTERVAL_MILLIS = Duration.ofSeconds(10).toMillis();
 
     private record Sample(long millis, long count) {}
@@ -59,10 +53,7 @@ final class MessageRateTracker {
 
         private Sample newest;
 
-        /**
-         * The sample from which the message rate is computed. The newer sample {@code nextBaseline} replaces it once that
-         * sample is ten seconds old.
-         */
+        /** The sample from which the rate is computed, until {@code nextBaseline} is ten seconds old. */
         private Sample baseline;
 
         private Sample nextBaseline;
@@ -74,9 +65,7 @@ final class MessageRateTracker {
             nextBaseline = first;
         }
 
-        /**
-         * Adds a sample. Returns false if the counter has decreased, because a topic was deleted or offsets were reset.
-         */
+        /** Returns false if the counter has decreased, because a topic was deleted or offsets were reset. */
         private synchronized boolean append(Sample now) {
             if (now.count < newest.count) {
                 return false;

@@ -66,10 +66,7 @@ record MessageSearchHandler(
         });
     }
 
-    /**
-     * Decodes the topic, queue and offset from a broker-generated message ID (offset ID). Returns empty if the text is
-     * not such an ID of this broker group.
-     */
+    /** Empty if the text is not an offset ID that this broker group generated. */
     Optional<OffsetMessageIds.Location> locate(RemotingRequest request, String offsetId) {
         return OffsetMessageIds.Id.parse(offsetId)
                 .flatMap(id -> ids.locate(request, id, request.stringFieldOr("topic", "")));
@@ -81,10 +78,7 @@ record MessageSearchHandler(
                 ResponseDecompressor.decompressUnmetered(message), topic, ids.of(request, topic, message));
     }
 
-    /**
-     * Responds with the message at the storage position that the client took from a broker-generated message ID.
-     * Clients before 5.x do not name the topic in this request.
-     */
+    /** Responds with the message at an offset ID's position. Clients before 5.x do not name the topic. */
     void findByOffsetId(RemotingRequest request) {
         String named = request.stringFieldOr("topic", "");
         ids.locate(request, request.longField("offset"), named)

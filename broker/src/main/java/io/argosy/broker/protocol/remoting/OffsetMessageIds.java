@@ -52,10 +52,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      */
     record Id(HostAddress host, long position) {
 
-        /**
-         * Parses the hex text of a broker-generated message ID; empty if the text has another form. A
-         * producer-generated message ID can have the same form, and then parses too.
-         */
+        /** Parses hex text; empty if it has another form. A producer-generated ID of the same form parses too. */
         static Optional<Id> parse(String text) {
             if (!ID_PATTERN.matcher(text).matches()) {
                 return Optional.empty();
@@ -84,10 +81,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         return host(request.connection, supportsIpv6Hosts(request.frame.language(), request.frame.version()));
     }
 
-    /**
-     * Returns the broker address to put into a message ID. This is the advertised address if the client supports its IP
-     * version, and otherwise the local address of the client's connection.
-     */
+    /** Returns the advertised address if the client supports its IP version, else the connection's local one. */
     private HostAddress host(RemotingConnection connection, boolean supportsIpv6) {
         Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
         return storeHost
@@ -126,18 +120,12 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
         return new Id(host(request), encodePosition(sent.topicNumber(), position));
     }
 
-    /**
-     * Returns the ID for a delayed or uncommitted transactional message. Such a message has no queue offset yet, so a
-     * lookup of this ID finds nothing.
-     */
+    /** A pending message has no queue offset yet, so a lookup of this ID finds nothing. */
     Id ofPendingMessage(RemotingRequest request, long ticket) {
         return new Id(host(request), encodePosition(ticket));
     }
 
-    /**
-     * Returns the message ID to put into a transaction status check, which asks a producer whether to commit a message.
-     * The ID never contains an IPv6 address, so that every client can decode it.
-     */
+    /** The ID never contains an IPv6 address, so that every client can decode it. */
     Id forTransactionCheck(RemotingConnection producer, long ticket) {
         return new Id(host(producer, false), encodePosition(ticket));
     }
@@ -173,10 +161,6 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
 
     // ---- resolving message IDs to stored messages ----
 
-    /**
-     * Returns whether the storage position in a broker-generated message ID is enough to find the message. If not, the
-     * request must also name the topic.
-     */
     static boolean isResolvableWithoutTopic(long position) {
         return position >>> TOPIC_SHIFT > HAS_TOPIC_FLAG >>> TOPIC_SHIFT;
     }

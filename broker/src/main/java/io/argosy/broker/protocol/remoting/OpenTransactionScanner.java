@@ -40,10 +40,7 @@ public final class OpenTransactionScanner {
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
-    /**
-     * The maximum number of state store rows that one scan reads. The next scan continues where the previous one
-     * stopped.
-     */
+    /** The maximum number of rows that one scan reads. The next scan continues from there. */
     public static final int ROWS_MAX = 10_000;
 
     private static final PendingMessageTable.DueTicket SCAN_START = new PendingMessageTable.DueTicket(0, 0);
@@ -135,10 +132,7 @@ public final class OpenTransactionScanner {
         }
     }
 
-    /**
-     * Reads the next open transactions from the state store, up to the row limit of one scan. Returns whether all open
-     * transactions have now been visited.
-     */
+    /** Reads up to {@link #ROWS_MAX} rows, and returns whether all open transactions have now been visited. */
     private boolean continueScan(long toMillis) {
         int[] rows = {0};
         pendingTable.scanHalfMessages(scanCursor, toMillis, due -> {

@@ -36,10 +36,7 @@ final class PendingOffsetCommits {
         }
     }
 
-    /**
-     * Runs the action for an offset query once the latest offset commit for the same connection and queue has finished;
-     * immediately if none is in flight.
-     */
+    /** Runs the action after the latest commit for the same connection and queue; at once if none is in flight. */
     void afterCommit(RemotingRequest query, Runnable action) {
         RemotingRequest commit = latestCommits.get(Key.of(query));
         if (commit == null) {

@@ -21,10 +21,7 @@ final class ProducerCreateTopicHandler {
 
     private ProducerCreateTopicHandler() {}
 
-    /**
-     * Returns a handler that first runs a create-topic request as an admin request. If the caller lacks the permission
-     * for that, the handler tries to create the topic under the rules for producers.
-     */
+    /** Runs the request as an admin request or, without that permission, under the rules for producers. */
     static Consumer<RemotingRequest> withProducerFallback(
             Consumer<RemotingRequest> asOperator, TopicRegistrationWaiter nameServers) {
         return request -> {

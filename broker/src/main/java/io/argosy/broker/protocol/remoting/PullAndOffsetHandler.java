@@ -47,10 +47,7 @@ final class PullAndOffsetHandler {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * The timeout for looking up a committed offset. An error must reach the C++ client within 5 s, or that client
-     * starts at the end of the queue and skips its backlog.
-     */
+    /** An error must reach the C++ client within 5 s, or it starts at the queue's end and skips its backlog. */
     private static final Duration OFFSET_QUERY_TIMEOUT = Duration.ofSeconds(4);
 
     /** The longest time that a pull may wait for messages. Clients ask for 15 s. */
@@ -284,10 +281,7 @@ final class PullAndOffsetHandler {
         request.respond(code, code == RemotingResponseCode.SUCCESS ? "" : "no message", fields, messages);
     }
 
-    /**
-     * Returns the replica that the consumer should pull from next. Queues are spread over the replicas, so that the
-     * failure of one pauses only some queues.
-     */
+    /** Spreads the pulls of queues over the replicas, so that the failure of one pauses only some queues. */
     private int suggestedReplicaId(RemotingRequest request, int queueId) {
         RemotingConnection connection = request.connection;
         boolean here = !connection.isClosing() && !needsHeartbeat(request);

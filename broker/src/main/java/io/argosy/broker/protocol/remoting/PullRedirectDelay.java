@@ -16,22 +16,13 @@ final class PullRedirectDelay {
 
     static final long DELAY_MILLIS = Duration.ofSeconds(10).toMillis();
 
-    /**
-     * How long the start time of a redirect delay is remembered. By then, the pulls that it delayed have been
-     * redirected, so a later pull starts a new delay.
-     */
+    /** After this time, the delayed pulls have been redirected, so a later pull starts a new delay. */
     static final long EXPIRY_MILLIS = Duration.ofMinutes(1).toMillis();
 
-    /**
-     * When this replica first served a pull that another replica normally serves, keyed by that other replica's ID.
-     * Such pulls are redirected only after a delay, which starts at this time.
-     */
+    /** By replica ID, when this replica first served a pull that the other replica normally serves. */
     private final Map<Integer, Long> delayStartMillis = new HashMap<>();
 
-    /**
-     * Returns whether the consumer should keep pulling from this replica for now. Otherwise it is redirected to the
-     * given replica, which normally serves the queue.
-     */
+    /** Returns whether the consumer should keep pulling here instead of at the queue's usual replica. */
     synchronized boolean shouldDelayRedirect(int replica, long nowMillis) {
         long firstMillis = delayStartMillis.merge(
                 replica, nowMillis, (first, now) -> now >= first && now - first < EXPIRY_MILLIS ? first : now);

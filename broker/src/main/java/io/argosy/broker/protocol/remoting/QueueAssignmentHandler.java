@@ -52,10 +52,7 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
                 .orElseThrow(() -> RemotingResponseCode.invalidRequestError("the field " + field + " is missing"));
     }
 
-    /**
-     * Returns the queues that the allocation strategy assigns to one member of a consumer group; none if {@code member}
-     * is not in {@code members}.
-     */
+    /** Returns the member's queues; none if it is not in {@code members}. */
     static <Q> List<Q> allocate(String strategy, List<Q> queues, List<String> members, String member) {
         int rank = members.stream().sorted().toList().indexOf(member);
         if (rank < 0) {

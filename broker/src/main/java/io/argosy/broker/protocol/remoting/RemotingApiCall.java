@@ -48,10 +48,7 @@ record RemotingApiCall(RemotingRequest request, String group, Duration timeout, 
         request.respond(responseCode(error), error.text());
     }
 
-    /**
-     * Responds with an error that this replica raised itself. The text is prefixed with the error code, to match the
-     * errors that are forwarded from the leader.
-     */
+    /** Prefixes the text with the error code, to match the errors that are forwarded from the leader. */
     static void rejectLocally(RemotingRequest request, BrokerError error) {
         request.respond(responseCode(error), error.code() + ": " + error.text());
     }

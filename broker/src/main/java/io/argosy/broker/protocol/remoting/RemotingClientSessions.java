@@ -86,10 +86,7 @@ final class RemotingClientSessions implements RemotingClientState {
     /** The code of the broker-to-client request that resets a consumer's offsets in the queues of a topic. */
     private static final int RESET_OFFSETS_CODE = 220;
 
-    /**
-     * The delay after an offset reset at which the broker triggers a rebalance. A Java client releases its queues 10 s
-     * after the reset, and resumes them only in its next rebalance.
-     */
+    /** A Java client releases its queues 10 s after an offset reset, and resumes them only in a rebalance. */
     private static final long REBALANCE_DELAY_NANOS = TimeUnit.SECONDS.toNanos(11);
 
     final RemotingConnection connection;
@@ -131,7 +128,6 @@ final class RemotingClientSessions implements RemotingClientState {
         this.nanoClock = nanoClock;
     }
 
-    /** Returns the sessions of the connection on which the request arrived. */
     static RemotingClientSessions of(RemotingRequest request) {
         return (RemotingClientSessions) request.connection.state();
     }

@@ -43,7 +43,6 @@ import java.util.zip.CRC32;
  */
 final class RemotingMessageCodec {
 
-    /** The bit in a message's system flags that marks a half message. */
     static final int HALF_MESSAGE_FLAG = 4;
 
     /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */

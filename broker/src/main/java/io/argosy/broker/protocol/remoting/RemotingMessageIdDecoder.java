@@ -20,18 +20,12 @@ final class RemotingMessageIdDecoder {
      */
     private static final long RECENT_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
-    /**
-     * The UTC offset of every time zone is a multiple of this duration. Times are compared modulo this value, because
-     * the time in a message ID depends on the client's unknown time zone.
-     */
+    /** Every UTC offset is a multiple of this. Times are compared modulo it, as the client's zone is unknown. */
     private static final long TIME_ZONE_STEP_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
     private RemotingMessageIdDecoder() {}
 
-    /**
-     * Returns whether the message ID was created at most 5 s before the given time. A client creates the ID for its
-     * first attempt to send a message, and keeps the ID for retries.
-     */
+    /** Returns whether the ID was created at most 5 s earlier. Retries keep the ID of the first attempt. */
     static boolean isRecent(String id, long atMillis) {
         if (id.length() != IPV4_ID_CHARS && id.length() != IPV6_ID_CHARS) {
             return false;

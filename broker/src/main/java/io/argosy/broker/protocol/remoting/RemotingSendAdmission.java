@@ -22,9 +22,7 @@ import java.util.concurrent.TimeUnit;
 /** Checks the sends and replies of remoting clients against the permissions and quotas that this replica knows. */
 public final class RemotingSendAdmission implements SendAdmission {
 
-    /**
-     * The client's timeout for a remoting send. The leader never delays a send for longer than this to enforce a quota.
-     */
+    /** The client's send timeout. The leader never delays a send for longer to enforce a quota. */
     private static final long SEND_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
     private final ClientAuthorizer authorizer;
@@ -67,10 +65,7 @@ public final class RemotingSendAdmission implements SendAdmission {
         return quotaOf(user).flatMap(quota -> quotaError(quota));
     }
 
-    /**
-     * Charges a reply (in request-reply messaging) to the user's quota, or returns why it is rejected. Each replica
-     * does this itself, because replies do not pass through the leader.
-     */
+    /** Charges the quota or returns an error. Each replica does this itself, because replies bypass the leader. */
     @Override
     public Optional<BrokerError> chargeReplyToQuota(String user, int bytes) {
         return quotaOf(user).flatMap(quota -> {

@@ -30,10 +30,7 @@ final class RemotingSendHandler {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /**
-     * The fixed upper bits of the sender ID under which the leader deduplicates transactional messages. The lower bits
-     * are a hash of the producer group and the topic.
-     */
+    /** The upper bits of the sender ID of half messages. The lower bits hash the producer group and the topic. */
     private static final long HALF_SENDER_PREFIX = 0x7fff_ffffL << 32;
 
     private final RouteSource routes;

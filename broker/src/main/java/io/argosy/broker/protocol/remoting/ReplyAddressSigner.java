@@ -47,10 +47,7 @@ final class ReplyAddressSigner {
         this.signingEnabled = signingEnabled;
     }
 
-    /**
-     * Replaces the client ID in a request message's reply-to property with a signed reply address. A message that
-     * already has such an address, because an application has republished it, is unchanged.
-     */
+    /** Replaces the reply-to client ID with a signed address, unless a republished message already has one. */
     void sign(String user, Map<String, String> properties) {
         String client = properties.get(RemotingProperties.REPLY_TO);
         if (client != null && !user.isEmpty() && !client.startsWith(USER_PREFIX)) {

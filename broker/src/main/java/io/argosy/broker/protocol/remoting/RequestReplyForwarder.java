@@ -28,7 +28,6 @@ final class RequestReplyForwarder {
 
     private static final int PUSH_REPLY_CODE = 326;
 
-    /** The request header fields with which a remoting client authenticates. */
     private static final Set<String> CREDENTIAL_FIELDS = Set.of("AccessKey", "Signature", "SecurityToken");
 
     private final RemotingClientRegistry clients;

@@ -28,10 +28,7 @@ final class ResponseDecompressor {
         this.responseBudget = request.connection.responseMemory();
     }
 
-    /**
-     * Decompresses a single message without counting it toward the memory limit for responses. Returns it unchanged if
-     * its body is uncompressed, corrupt or too large.
-     */
+    /** Ignores the response memory limit. An uncompressed, corrupt or oversized message is returned unchanged. */
     static Message decompressUnmetered(Message message) {
         return message.toBuilder()
                 .setBody(MessageBodyDecoder.decode(message, MessageBodyDecoder.BYTES_MAX))

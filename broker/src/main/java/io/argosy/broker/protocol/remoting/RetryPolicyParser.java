@@ -15,10 +15,7 @@ final class RetryPolicyParser {
 
     private RetryPolicyParser() {}
 
-    /**
-     * Converts a RocketMQ retry policy to a list of delays. Returns empty if the policy specifies no delays, which is
-     * what admin tools send by default.
-     */
+    /** Empty if the policy specifies no delays, which is what admin tools send by default. */
     static Optional<Delays> delays(RemotingJson policy) {
         Delays delays = policy.text("type").filter("EXPONENTIAL"::equals).isPresent()
                 ? exponentialDelays(policy.getObject("exponentialRetryPolicy"))

@@ -16,15 +16,10 @@ public interface SendAdmission {
      */
     Optional<BrokerError> sendRejection(String user, String clientId, String address, String topic);
 
-    /**
-     * Charges a reply (in request-reply messaging) to the quotas of its sender, or returns why the reply is rejected.
-     */
+    /** Charges a request-reply response to its sender's quotas, or returns why it is rejected. */
     Optional<BrokerError> chargeReplyToQuota(String user, int bytes);
 
-    /**
-     * Returns the keys that sign the reply addresses in request messages, oldest first. All brokers of a cluster have
-     * the same keys.
-     */
+    /** Returns the keys that sign reply addresses, oldest first. All brokers of a cluster have the same keys. */
     List<byte[]> replySigningKeys();
 
     /**

@@ -46,11 +46,7 @@ final class SendRequestBuilder {
         return messageIds;
     }
 
-    /**
-     * Builds the send request from the added messages.
-     *
-     * @param sender the sender ID under which the leader deduplicates the messages; see {@link DedupSenderIdAllocator}
-     */
+    /** {@code sender} is the deduplication ID from {@link DedupSenderIdAllocator}. */
     SendRequest build(long sender) {
         return new SendRequest(encodedMessages, sender, QueueSelection.PRODUCER);
     }

@@ -21,15 +21,10 @@ import java.util.function.Consumer;
  */
 record SendUnpacker(DecompressionRateLimiter decompression) {
 
-    /**
-     * Unpacking a batch costs CPU time for each message. To account for it, each message counts as this many bytes
-     * against the sender's decompression rate limit.
-     */
+    /** The CPU cost of unpacking one message, charged as bytes against the sender's decompression rate limit. */
     private static final int MESSAGE_COST_BYTES = 1 << 10;
 
-    /**
-     * The number of bytes that are skipped at the start of each message in a batch: its size and two unused numbers.
-     */
+    /** Each message in a batch starts with its size and two unused numbers. */
     private static final int SKIPPED_HEADER_BYTES = 3 * Integer.BYTES;
 
     /**

@@ -17,10 +17,7 @@ import java.util.Optional;
  */
 final class SessionMemoryBudget {
 
-    /**
-     * The estimated memory for one producer or consumer group that a client has registered, including the two
-     * long-running calls that the broker keeps open for it.
-     */
+    /** The estimated memory per registered producer or consumer group, including its two long-running calls. */
     private static final int GROUP_BYTES = 4 << 10;
 
     /** The estimated memory of the objects of one subscription. */
@@ -29,10 +26,7 @@ final class SessionMemoryBudget {
     /** An upper bound on the ratio of a string's size in memory to its serialized size. */
     private static final int STRING_MEMORY_FACTOR = 2;
 
-    /**
-     * The estimated number of in-memory copies of a client ID. There are several, because the headers of each open call
-     * contain one.
-     */
+    /** An estimate. The headers of each open call contain a copy. */
     private static final int CLIENT_ID_COPIES = 4;
 
     /** The bytes that are charged for each session, by its client ID. */

@@ -36,10 +36,7 @@ final class StoreHostResolver {
         this.clock = clock;
     }
 
-    /**
-     * Returns the advertised address of the replica that RocketMQ routes list as master, preferably IPv4. Returns empty
-     * while its host name is not resolved to an address that clients can use.
-     */
+    /** Returns the address of the routes' master, preferably IPv4; empty until it resolves to a usable one. */
     Optional<HostAddress> advertisedAddress() {
         List<RouteSource.BrokerGroup> own = routes.localGroups();
         if (own.isEmpty() || own.get(0).replicas().isEmpty()) {

@@ -26,11 +26,7 @@ final class SubscriptionVersions {
     /** The versions by topic. Guarded by this, because pulls and responses arrive on different threads. */
     private final Map<String, Long> versions = new HashMap<>();
 
-    /**
-     * Reads the subscription version of each topic from a heartbeat.
-     *
-     * @param subscriptions the heartbeat's {@code subscriptionDataSet}
-     */
+    /** Reads each topic's version from a heartbeat's {@code subscriptionDataSet}. */
     SubscriptionVersions(List<RemotingJson> subscriptions) {
         for (RemotingJson entry : subscriptions) {
             long version = version(entry);
@@ -76,10 +72,7 @@ final class SubscriptionVersions {
         versions.merge(topic, version, Math::max);
     }
 
-    /**
-     * Returns the subscriptions in a consumer's response to a query for its state. Returns none if the response is
-     * invalid; the consumer's pulls are then rejected until its next heartbeat.
-     */
+    /** None if the response is invalid; the consumer's pulls are then rejected until its next heartbeat. */
     private static List<RemotingJson> subscriptionsIn(RemotingFrame response) {
         if (response.code() != SUCCESS || response.body().size() > RemotingRequest.TEXT_BYTES_MAX) {
             return List.of();

@@ -8,9 +8,6 @@ package io.argosy.broker.protocol.remoting;
 @FunctionalInterface
 public interface TopicRegistrationWaiter {
 
-    /**
-     * Runs the task, on any thread, once the name servers know that the topic has at least this many queues, or after
-     * a short timeout.
-     */
+    /** Runs the task on any thread once name servers know at least this many queues, or after a short timeout. */
     void whenRegistered(String topic, int queueCount, Runnable task);
 }

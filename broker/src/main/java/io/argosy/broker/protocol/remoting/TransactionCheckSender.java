@@ -22,10 +22,7 @@ final class TransactionCheckSender {
 
     private TransactionCheckSender() {}
 
-    /**
-     * Decodes a transaction ID into the topic ID and the internal ID of the transaction's message. Returns empty if the
-     * text is not a transaction ID.
-     */
+    /** Returns the topic ID and the ticket; empty if the text is not a transaction ID. */
     static Optional<RecallHandle> decodeTransactionId(String transactionId) {
         return RecallHandle.decode(transactionId).filter(handle -> handle.dueMillis() == 0);
     }

@@ -24,9 +24,7 @@ record TransactionCheckTargets(
         TransactionCheckStreams grpcStreams, RemotingClientRegistry remoting, Supplier<Namespaces> namespaces)
         implements TransactionCheckStreams {
 
-    /**
-     * The prefix of the producer ID that stands for a whole remoting producer group. No gRPC client ID has this prefix.
-     */
+    /** Starts a producer ID that stands for a whole remoting producer group. No gRPC client ID has this prefix. */
     private static final String PRODUCER_GROUP_ID_PREFIX = "remoting producers of ";
 
     /**

@@ -55,10 +55,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class BrokerClientServer implements AutoCloseable {
 
-    /**
-     * The maximum frame size for client calls that one replica forwards to another: the largest client request plus the
-     * forwarding envelope.
-     */
+    /** The largest client request plus the envelope in which one replica forwards it to another. */
     public static final int RELAY_FRAME_BYTES_MAX = 8 << 20;
 
     private final ClientCallRouter router;

@@ -96,10 +96,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         dispatcher(connection).accept(call, identity, method);
     }
 
-    /**
-     * Watches for the calls that show whether a consumer is shutting down. The broker then ends the consumer's long
-     * polls early, because a closing consumer may wait for them.
-     */
+    /** Watches for a consumer's shutdown to end its long polls early, as a closing consumer may wait for them. */
     private void trackConsumer(IncomingCall call, AuthenticationResult identity, String client) {
         if (call.method() != ClientRpcMethod.QUERY_ASSIGNMENT
                 && call.method() != ClientRpcMethod.NOTIFY_CLIENT_TERMINATION) {
@@ -130,10 +127,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         return dispatcher;
     }
 
-    /**
-     * Called after the client port has closed and clients were told to connect elsewhere. From then on, calls are
-     * rejected immediately if there is no leader, so that clients retry at another replica.
-     */
+    /** From now on, rejects calls at once if there is no leader, so that clients retry at another replica. */
     void onPortClosed() {
         dispatchers.values().forEach(LeaderCallDispatcher::startRedirecting);
     }

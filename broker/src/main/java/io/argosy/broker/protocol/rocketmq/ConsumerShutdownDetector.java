@@ -14,10 +14,7 @@ import java.util.function.Consumer;
  */
 final class ConsumerShutdownDetector {
 
-    /**
-     * A push consumer queries its queue assignment every 5 s. If no query arrives for this long, it is presumed to be
-     * shutting down. The extra 50 ms allow for network delay.
-     */
+    /** A push consumer queries its assignment every 5 s until it shuts down. The extra 50 ms allow for delay. */
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 
     private final MonotonicScheduler timers;

@@ -152,10 +152,7 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
                 });
     }
 
-    /**
-     * Combines the streamed responses to a pull into one result. Each response has one field: the status, a message or
-     * the next offset. Messages are neither fully parsed nor copied.
-     */
+    /** Each response holds the status, a message or the next offset. Messages are not fully parsed or copied. */
     private static PullResult toPullResult(PullRequest request, List<ByteString> responses) throws IOException {
         List<DeliveredMessage> messages = new ArrayList<>();
         Status status = Statuses.OK;
@@ -297,10 +294,7 @@ public record ForwardingBrokerApi(RemotingRequest originalRequest, LongSupplier 
         call(context, ClassicGrpc.getBuryCopyMethod(), copy, completion, reply -> EmptyResult.DONE);
     }
 
-    /**
-     * Calls a unary gRPC method on the leader, and passes the decoded result or the error to the completion. The
-     * method's response must have a field named "status".
-     */
+    /** Calls a unary gRPC method on the leader. Its response must have a field named "status". */
     private <A extends MessageOrBuilder, R> void call(
             CallContext context,
             MethodDescriptor<?, A> method,

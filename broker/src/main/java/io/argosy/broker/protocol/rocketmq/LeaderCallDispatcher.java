@@ -175,10 +175,7 @@ final class LeaderCallDispatcher {
         return () -> stream.send(attempt);
     }
 
-    /**
-     * Removes and returns the next call to dispatch. That is the oldest one, except that receives and pulls go last. A
-     * new leader must get the acknowledgements first, or it would redeliver the acknowledged messages.
-     */
+    /** Oldest first, but receives and pulls go last, or a new leader would redeliver acknowledged messages. */
     private RoutedCall takeFirstQueuedCall() {
         RoutedCall routed = queuedCalls.firstEntry().getValue();
         if (routed.isFetch() && queuedCalls.size() > 1) {

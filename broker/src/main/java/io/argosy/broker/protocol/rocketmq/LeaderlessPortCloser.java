@@ -31,10 +31,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
      */
     static final Duration ISOLATED_LEADER_MAX = Duration.ofMillis(800);
 
-    /**
-     * The grace period for in-flight calls when the port closes. It is longer than the maximum time that a call waits
-     * for a leader.
-     */
+    /** The grace period for in-flight calls when the port closes. Longer than any call's wait for a leader. */
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long REOPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -65,10 +65,7 @@ final class LocalResponseSink implements ResponseSink {
         action.run();
     }
 
-    /**
-     * Runs the actions registered with {@link #onCancel}. Call this once, without holding a lock, when the client call
-     * is cancelled or must be retried.
-     */
+    /** Runs the {@link #onCancel} actions. Call this once, without a lock, on a cancellation or retry. */
     void onAbandoned() {
         List<Runnable> actions;
         synchronized (cancelCallbacks) {

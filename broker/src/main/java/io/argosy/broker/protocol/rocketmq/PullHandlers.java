@@ -33,10 +33,7 @@ import java.util.OptionalLong;
 /** Translates the gRPC methods of consumers that read by offset to {@link PullByOffsetApi} and {@link ConsumerOffsetApi}. */
 public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, DeliveredMessageEncoder encoder) {
 
-    /**
-     * The number of an extra protobuf field, outside RocketMQ's schema. A replica sets it on the requests that it makes
-     * on behalf of a consumer that uses the remoting protocol.
-     */
+    /** An extra protobuf field, outside RocketMQ's schema, that marks requests made for a remoting consumer. */
     static final int REMOTING_FIELD = 1000;
 
     public void pull(CallContext context, PullMessageRequest request, ResponseSink sink) {
@@ -100,10 +97,7 @@ public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, D
         offsets.findOffset(context, query, completion);
     }
 
-    /**
-     * Converts a protobuf timestamp to epoch milliseconds. The seconds are clamped to avoid overflow, because a client
-     * can send any value.
-     */
+    /** Clamps the seconds to avoid overflow, because a client can send any value. */
     private static long millis(Timestamp time) {
         return Math.max(0, Math.min(time.getSeconds(), 1_000_000_000_000L)) * 1000 + time.getNanos() / 1_000_000;
     }

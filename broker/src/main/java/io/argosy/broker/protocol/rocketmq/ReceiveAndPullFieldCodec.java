@@ -25,12 +25,7 @@ final class ReceiveAndPullFieldCodec {
         return new RawFilterExpression(filter.getType() == FilterType.SQL, filter.getExpression());
     }
 
-    /**
-     * Returns the number of messages that the client requested, capped at the maximum batch size for its kind of
-     * client.
-     *
-     * @param rocketMqMax the maximum batch size for all clients except the Argosy Java client
-     */
+    /** Caps the requested number of messages. {@code rocketMqMax} applies to all but the Argosy Java client. */
     static int batchSize(int asked, CallContext context, int rocketMqMax) {
         boolean argosyClient = context.userAgent().toLowerCase(Locale.ROOT).startsWith("argosy");
         return Math.min(asked, argosyClient ? ReadLimits.MESSAGES_MAX : rocketMqMax);
@@ -40,19 +35,13 @@ final class ReceiveAndPullFieldCodec {
         return given ? duration(timeout) : ReadLimits.WAIT_MAX;
     }
 
-    /**
-     * Converts a protobuf duration, truncated to milliseconds. The seconds are clamped to avoid overflow, because a
-     * client can send any value.
-     */
+    /** Truncates to milliseconds, and clamps the seconds to avoid overflow, because a client can send any value. */
     static Duration duration(com.google.protobuf.Duration duration) {
         long seconds = Math.max(-1_000_000_000L, Math.min(duration.getSeconds(), 1_000_000_000L));
         return Duration.ofMillis(seconds * 1000 + duration.getNanos() / 1_000_000);
     }
 
-    /**
-     * Returns the streamed responses of a receive or pull call: first the status, then one response per message. The
-     * list is mutable, so that the caller can append a final response.
-     */
+    /** Returns the status, then one response per message, in a mutable list that can take a final response. */
     static List<ByteString> encodeResponses(
             ByteString status, List<DeliveredMessage> messages, DeliveredMessageEncoder encoder) {
         List<ByteString> responses = new ArrayList<>(messages.size() + 2);

@@ -27,10 +27,7 @@ record RejectedClientBroadcaster(
 
     private static final Logger log = LoggerFactory.getLogger(RejectedClientBroadcaster.class);
 
-    /**
-     * The maximum time to wait for the other replicas to confirm the notification. It is well below client timeouts,
-     * which are three seconds or more.
-     */
+    /** The wait for the other replicas' confirmations. Well below client timeouts, which are 3 s or more. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @Override

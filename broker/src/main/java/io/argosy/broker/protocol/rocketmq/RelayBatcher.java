@@ -95,10 +95,7 @@ final class RelayBatcher<F extends MessageLite> {
         stream.accept(message);
     }
 
-    /**
-     * Parses one frame (a forwarded request or response) of a batch. The result is a copy, so that a long-polling
-     * request does not keep the whole batch in memory.
-     */
+    /** Parses one frame into a copy, so that a long poll does not keep the whole batch in memory. */
     static <F> F unpack(ByteString frame, Parser<F> parser) {
         try {
             return parser.parseFrom(frame);

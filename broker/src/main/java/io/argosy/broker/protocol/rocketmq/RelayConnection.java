@@ -24,10 +24,7 @@ record RelayConnection(PeerChannels channels, InetSocketAddress address) {
 
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
-    /**
-     * The bytes that gRPC buffers per stream before it signals backpressure. The default of 32 KiB would stall after
-     * every 32 messages of 1 KiB.
-     */
+    /** gRPC's buffer per stream before backpressure. The default of 32 KiB would stall every 32 1-KiB messages. */
     private static final int READY_THRESHOLD_BYTES = 256 << 10;
 
     /** Authenticates the connection before the first stream needs it, and again after a disconnect. */

@@ -149,10 +149,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private boolean timerScheduled;
         private boolean ended;
 
-        /**
-         * The last forwarded request that included its client's identity, without the payload. Later requests that omit
-         * the identity come from the same client. Only {@link #receive} uses this field.
-         */
+        /** Supplies the identity for later requests that omit it. Has no payload. Used only by {@link #receive}. */
         private RelayRequest lastIdentityRequest = RelayRequest.getDefaultInstance();
 
         private record QueuedCall(
@@ -319,10 +316,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             }
         }
 
-        /**
-         * Records a client whose calls arrive on this forwarding stream. When the stream ends, the client counts as
-         * disconnected, because the stream lives as long as the client's connection to the follower.
-         */
+        /** The client counts as disconnected when this stream ends, which lives as long as the client's connection. */
         private void recordCaller(String client) {
             synchronized (this) {
                 if (!ended) {

@@ -27,10 +27,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     private static final Logger log = LoggerFactory.getLogger(RelayStream.class);
 
-    /**
-     * The flow-control window for responses from the leader: how many gRPC messages may arrive before the client has
-     * read earlier ones. A batch of responses counts as one message.
-     */
+    /** How many gRPC messages may arrive before the client has read earlier ones. A batch counts as one. */
     private static final int RESPONSE_WINDOW = 8;
 
     private final ReplicaId leader;
@@ -49,10 +46,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private boolean ended;
     private int deferredCredits;
     private boolean leaderCachesCallerIdentity;
-    /**
-     * The context, with the client's identity, of the last forwarded call that sent an identity. Consecutive calls of
-     * the same client send the identity only once.
-     */
+    /** Consecutive calls of the same client send the identity only once. */
     private @Nullable CallContext lastSentIdentity;
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
@@ -94,10 +88,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         dispatcher.dispatchQueuedCalls();
     }
 
-    /**
-     * Returns whether a request can be sent to the leader without buffering. While it cannot, client calls stay in the
-     * dispatcher's queue. They are then known not to have reached the leader, which makes a retry safe.
-     */
+    /** False if sending would buffer. Calls then stay in the dispatcher's queue, unsent and so safe to retry. */
     boolean isReady() {
         ClientCall<RelayRequest, RelayResponse> started = call;
         return started != null && started.isReady();
@@ -126,10 +117,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         dispatcher.onNotLeader(attempt, false);
     }
 
-    /**
-     * Adds the client's identity to a forwarded request, or only a "same caller" flag if the previous request had the
-     * same identity. Most connections have only one client.
-     */
+    /** Adds the client's identity, or just a flag if it is unchanged. Most connections have only one client. */
     private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
         if (leaderCachesCallerIdentity && lastSentIdentity != null && lastSentIdentity.hasSameCaller(context)) {
             return request.setSameCaller(true);
@@ -203,11 +191,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         request(1);
     }
 
-    /**
-     * Handles one response frame from the leader.
-     *
-     * @param unfinished collects the forwarded calls that have received part of their response and expect more
-     */
+    /** Handles one frame from the leader. {@code unfinished} collects the calls that expect more frames. */
     private void receive(RelayResponse response, List<Attempt> unfinished) {
         Attempt attempt = takeAttempt(response);
         unfinished.remove(attempt);
@@ -235,10 +219,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         end(status, status.getCode() != Status.Code.UNAUTHENTICATED);
     }
 
-    /**
-     * Returns the forwarded call that a response frame belongs to, or null if that call was abandoned. The call is
-     * removed from the unanswered calls if this is its last frame.
-     */
+    /** Returns the frame's call, or null if it was abandoned. The call's last frame also unregisters it. */
     private synchronized @Nullable Attempt takeAttempt(RelayResponse response) {
         leaderCachesCallerIdentity |= response.getKeepsCaller();
         if (response.getReadsBatches()) {
@@ -267,10 +248,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
     }
 
-    /**
-     * Requests more responses from the leader only when the client can take them. A slow client thus stalls only its
-     * own stream, and no responses accumulate on this follower.
-     */
+    /** Waits for the client, so that a slow one stalls only its own stream and no responses accumulate here. */
     private void grantCreditsWhenReady(Attempt attempt) {
         RoutedCall routed = attempt.routed;
         synchronized (this) {

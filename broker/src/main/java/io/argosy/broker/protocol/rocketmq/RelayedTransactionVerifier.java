@@ -19,10 +19,7 @@ import java.util.function.Consumer;
  */
 record RelayedTransactionVerifier(Consumer<IncomingCall> nextHandler) implements Consumer<IncomingCall> {
 
-    /**
-     * Returns whether the call ends a transaction and is authenticated by a remoting producer's signature. Such a call
-     * must be verified by {@link #accept}.
-     */
+    /** Returns whether the call ends a transaction with a remoting signature, which {@link #accept} must verify. */
     static boolean isRelayed(ClientRpcMethod method, ClientHeaders headers) {
         return method == ClientRpcMethod.END_TRANSACTION
                 && RemotingSignature.of(headers).isPresent();

@@ -37,17 +37,12 @@ public interface ResponseSink extends PendingRequest {
         failWithStatus(ErrorStatusMapper.code(error.code()), error.text());
     }
 
-    /**
-     * Returns a callback for a broker API method. The callback encodes the result as one response and ends this call.
-     */
+    /** Returns a callback that sends the result as one response and ends this call. */
     default <R> Completion<R> unary(Function<R, MessageLite> encoder) {
         return streaming(result -> List.of(encoder.apply(result).toByteString()));
     }
 
-    /**
-     * Returns a callback for a broker API method. The callback encodes the result as a list of responses, sends them
-     * and ends this call.
-     */
+    /** Returns a callback that sends the result as a list of responses and ends this call. */
     default <R> Completion<R> streaming(Function<R, List<ByteString>> encoder) {
         return new GrpcResponseCallback<>(this, encoder);
     }

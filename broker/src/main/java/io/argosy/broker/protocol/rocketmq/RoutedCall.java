@@ -37,10 +37,7 @@ final class RoutedCall {
 
     private static final long LONG_POLL_SECONDS_MAX = 3600;
 
-    /**
-     * A duration longer than any long poll. To end a long poll early, the follower claims that the call has already
-     * waited this long. The leader then responds immediately.
-     */
+    /** To end a long poll at once, the follower tells the leader that the call has already waited this long. */
     private static final long LONGER_THAN_ANY_POLL_NANOS = TimeUnit.SECONDS.toNanos(LONG_POLL_SECONDS_MAX);
 
     private static final long LONG_POLL_DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -67,13 +64,9 @@ final class RoutedCall {
     /** Whether the call is charged to the memory limit for calls that wait for a leader. */
     boolean memoryReserved;
 
-    /** Whether the call was retried or had to wait for a leader. */
     boolean retriedOrWaitedForLeader;
 
-    /**
-     * Whether this receive call's long poll was cut short, so that the leader must respond immediately, even without
-     * messages.
-     */
+    /** Whether the leader must respond to this receive call immediately, even without messages. */
     boolean longPollEndedEarly;
 
     boolean leaderWaitStarted;
@@ -108,16 +101,11 @@ final class RoutedCall {
     static final class Attempt {
         final RoutedCall routed;
 
-        /**
-         * The response sink if this replica executes the attempt; null if the attempt was forwarded to another replica.
-         */
+        /** Null if the attempt was forwarded to another replica. */
         @Nullable
         LocalResponseSink local;
 
-        /**
-         * Whether the call was cancelled or has a newer attempt. Volatile, because it is read without the dispatcher's
-         * lock.
-         */
+        /** Whether the call was cancelled or has a newer attempt. Read without the dispatcher's lock. */
         volatile boolean abandoned;
 
         Attempt(RoutedCall routed) {
@@ -133,10 +121,7 @@ final class RoutedCall {
         return (long) request().size() + OVERHEAD_BYTES;
     }
 
-    /**
-     * Returns the call context for running the call on this replica. If the call was retried or had to wait for a
-     * leader, the context includes the time already waited.
-     */
+    /** Returns the context for running the call here, with any time spent on retries or waiting for a leader. */
     CallContext contextAt(LongSupplier nanoClock) {
         return retriedOrWaitedForLeader ? context.withWaitTime(waitedNanos(nanoClock.getAsLong())) : context;
     }
@@ -150,10 +135,7 @@ final class RoutedCall {
         return method.messages() == MessageFlow.OUT;
     }
 
-    /**
-     * Returns the deadline of a wait for a leader that starts now. The call is rejected if there is still no leader at
-     * that time.
-     */
+    /** Returns when a call that starts to wait now is rejected if there is still no leader. */
     long waitDeadlineNanos(long nowNanos, RelayLimits limits) {
         long timeout = nowNanos + limits.leaderWaitMax().toNanos();
         long latest = call.deadlineNanos() - limits.deadlineMargin().toNanos();
@@ -163,9 +145,7 @@ final class RoutedCall {
         return latest - timeout < 0 ? latest : timeout;
     }
 
-    /**
-     * Sends one response message to the client. If the call was retried, only its latest attempt may use this method.
-     */
+    /** Sends one response message. Only the call's latest attempt may use this method. */
     void respond(ByteString response) {
         if (outcomeUnknown && method.messages() == MessageFlow.IN) {
             call.sendResponse(
@@ -177,7 +157,6 @@ final class RoutedCall {
         }
     }
 
-    /** Rejects a call because no leader became available within the maximum waiting time. */
     void rejectOnLeaderTimeout() {
         switch (method.noLeaderResponse()) {
             case NO_MESSAGE -> call.reject(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
@@ -204,18 +183,12 @@ final class RoutedCall {
         }
     }
 
-    /**
-     * Returns whether the client gives up a send after TOO_MANY_REQUESTS. Only the Python client does. It retries after
-     * every other error code.
-     */
+    /** Only the Python client gives up a send after TOO_MANY_REQUESTS. It retries after every other error code. */
     private boolean clientGivesUpWhenThrottled() {
         return context.language().equals("PYTHON");
     }
 
-    /**
-     * Rejects the call because this replica has no leader, so that the client tries another replica. A send that was
-     * not executed gets HA_NOT_AVAILABLE, which clients retry immediately.
-     */
+    /** Makes the client try another replica. An unexecuted send gets HA_NOT_AVAILABLE, which is retried at once. */
     void rejectWithoutLeader() {
         if (isSend() && !outcomeUnknown) {
             call.reject(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
@@ -224,10 +197,7 @@ final class RoutedCall {
         }
     }
 
-    /**
-     * Rejects a call that has not reached a leader, because the calls that wait for a leader have used up their memory
-     * limit.
-     */
+    /** Rejects a call that has not reached a leader, because the waiting calls are at their memory limit. */
     void rejectOverBudget() {
         call.reject(Code.TOO_MANY_REQUESTS, "too many requests are waiting for the leader, nothing was done");
     }
@@ -247,19 +217,13 @@ final class RoutedCall {
         return method.noLeaderResponse() == NoLeaderResponse.RETRY_SEND;
     }
 
-    /**
-     * Returns whether this is a push consumer's receive call that carries an attempt ID. The leader recognizes a retry
-     * by that ID, and returns the same messages again.
-     */
+    /** True for a push consumer's receive with an attempt ID, by which the leader resends the same messages. */
     boolean isRetriable() {
         ReceiveMessageRequest receive = asReceive();
         return receive.getAutoRenew() && !receive.getAttemptId().isEmpty();
     }
 
-    /**
-     * Returns the long-polling timeout, or the default if the request has none, as with the Go client. A malformed
-     * request also gets the default; the leader reports its error.
-     */
+    /** Returns the default if the request has none (Go client) or is malformed, which the leader reports. */
     private long longPollNanos() {
         ReceiveMessageRequest receive = asReceive();
         if (!receive.hasLongPollingTimeout()) {

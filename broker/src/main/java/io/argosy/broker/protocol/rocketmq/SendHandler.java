@@ -68,10 +68,7 @@ public record SendHandler(Publisher publisher) implements LeaderRpcHandler {
         return new SendRequest(messages, senderId, queueSelection(context, senderId));
     }
 
-    /**
-     * Returns whether the producer or the broker chooses the queue. Protobuf encodes "queue 0" and "no queue chosen"
-     * identically, so the kind of client determines which one is meant.
-     */
+    /** Protobuf encodes "queue 0" and "no queue chosen" identically, so the kind of client decides. */
     private static QueueSelection queueSelection(CallContext context, long senderId) {
         if (context.userAgent().startsWith("grpc-node-js")) {
             return QueueSelection.BROKER; // A bug makes the Node.js client name queue 0 for every message.

@@ -32,10 +32,7 @@ final class SendResponseEncoder {
     private static final int ENTRY_OFFSET_FIELD = 4;
     private static final int ENTRY_RECALL_HANDLE_FIELD = 5;
 
-    /**
-     * The number of an extra protobuf field that tells remoting clients where a message was stored. The field has two
-     * values: the queue ID, then the number that stands for the topic in message IDs.
-     */
+    /** An extra protobuf field for remoting clients: the queue ID, then the topic's number in message IDs. */
     private static final int ENTRY_LOCATION_FIELD = 1000;
 
     private static final byte[] OK = Statuses.OK.toByteArray();

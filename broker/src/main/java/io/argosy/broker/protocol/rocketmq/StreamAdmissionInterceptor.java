@@ -20,10 +20,7 @@ import io.grpc.Status;
  */
 record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements ServerInterceptor {
 
-    /**
-     * The estimated memory of an open Produce or Fetch stream, including some of the responses that gRPC buffers for
-     * it.
-     */
+    /** The estimated memory of an open Produce or Fetch stream, including some responses that gRPC buffers. */
     private static final int BYTES_PER_STREAM = 16 << 10;
 
     @Override

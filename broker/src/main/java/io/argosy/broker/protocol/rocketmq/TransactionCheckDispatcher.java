@@ -38,16 +38,10 @@ public final class TransactionCheckDispatcher {
     /** The delay before a transaction status check is offered again to a producer whose stream was busy. */
     private static final long BUSY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /**
-     * If producers accept no transaction status check for this long, the undelivered checks are dropped, so that they
-     * do not block newer ones. The leader offers the dropped checks again later.
-     */
+    /** After such a stall, undelivered checks are dropped to unblock newer ones. The leader offers them again. */
     private static final long STALL_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * The maximum number of topics for which a replica requests transaction status checks at once. The limit bounds the
-     * leader's work, which grows with each topic.
-     */
+    /** Limits the topics per request for status checks, because the leader's work grows with each topic. */
     private static final int TOPICS_MAX = 10_000;
 
     private final TransactionCheckStreams producers;
@@ -65,10 +59,7 @@ public final class TransactionCheckDispatcher {
         source = Optional.of(given);
     }
 
-    /**
-     * On the leader, finds the due transaction status checks for the producers that a replica lists in its report, and
-     * passes these checks to the callback.
-     */
+    /** On the leader, finds the due status checks for the producers in a replica's report. */
     public void findDueChecks(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
         source.ifPresentOrElse(known -> known.nextChecks(report, callback), () -> callback.accept(List.of()));
     }

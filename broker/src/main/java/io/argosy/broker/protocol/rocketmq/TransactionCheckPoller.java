@@ -35,10 +35,7 @@ final class TransactionCheckPoller {
     private View leadershipAtLastCheck = View.NONE;
 
     private List<Long> checkedHalfMessageTickets = List.of();
-    /**
-     * The sequence number of the last transaction status check received. The next poll sends it back, because leaders
-     * of older versions number their checks consecutively and expect this number.
-     */
+    /** The next poll sends this back, because older leaders number their checks consecutively and expect it. */
     private long lastCheckNumber;
 
     private volatile boolean stopped;

@@ -13,10 +13,7 @@ final class FetchMemoryAccount {
     /** The estimated heap size of an unanswered fetch request, in addition to its serialized size. */
     private static final int REQUEST_BYTES = 256;
 
-    /**
-     * Memory is reserved in steps of this size, so that most requests need not update the counter that all streams
-     * share.
-     */
+    /** Reserving in steps spares most requests an update of the counter that all streams share. */
     private static final int RESERVATION_STEP_BYTES = 4 << 10;
 
     private final ByteBudget sessionBudget;
@@ -35,10 +32,7 @@ final class FetchMemoryAccount {
         this.responseBudget = connection.perCallerBudgetOf(connection.limits().responseBudget(), user);
     }
 
-    /**
-     * Accounts for a request that has arrived. Returns false if the caller's memory limit is exceeded, in which case
-     * the stream must stop reading.
-     */
+    /** Returns false if the caller's memory limit is exceeded, in which case the stream must stop reading. */
     boolean addRequest(FetchRequest request) {
         pendingBytes += sizeBytes(request);
         if (pendingBytes > reservedBytes && sessionBudget.tryReserve(RESERVATION_STEP_BYTES)) {
@@ -47,10 +41,7 @@ final class FetchMemoryAccount {
         return hasRoomForRequests();
     }
 
-    /**
-     * Returns whether the unanswered requests fit into the reserved memory, so that the stream may read another
-     * request. A stream can always have one unanswered request.
-     */
+    /** Returns whether the reserved memory allows reading another request. One unanswered request always fits. */
     boolean hasRoomForRequests() {
         return pendingBytes <= reservedBytes;
     }
@@ -67,10 +58,7 @@ final class FetchMemoryAccount {
         return REQUEST_BYTES + request.getSerializedSize();
     }
 
-    /**
-     * Returns whether the client may get another response. Each client may use only a share of the broker's memory for
-     * responses. All responses that it has not read yet count toward that share, on any stream or call.
-     */
+    /** Returns whether the client's unread responses, on all streams and calls, are within its share of memory. */
     boolean hasRoomForResponse() {
         return !responseBudget.isPerCallerLimitReached();
     }
@@ -80,20 +68,14 @@ final class FetchMemoryAccount {
         responseBudget.forceReserve(bytes);
     }
 
-    /**
-     * Resets the count of response bytes that the client has not read, and returns the old count. The caller must pass
-     * the result to {@link #releaseUnreadBytes}.
-     */
+    /** Returns the old count, which the caller must pass to {@link #releaseUnreadBytes}. */
     long clearUnreadBytes() {
         long bytes = unreadResponseBytes;
         unreadResponseBytes = 0;
         return bytes;
     }
 
-    /**
-     * Releases the memory of responses. Must be called without the stream's lock, because freeing memory can resume
-     * other calls that wait for it.
-     */
+    /** Must be called without the stream's lock, because freeing memory can resume other calls. */
     void releaseUnreadBytes(long bytes) {
         responseBudget.release(bytes);
     }

@@ -17,10 +17,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** Opens Fetch streams, and holds the memory limits and metrics that they share. */
 final class FetchService {
 
-    /**
-     * Limits Fetch streams to a fraction of the broker's memory for responses. One response may use an eighth of the
-     * free memory, and one stream may buffer at most an eighth of the total.
-     */
+    /** A response may use an eighth of the free response memory, and a stream may buffer an eighth of the total. */
     private static final int BUDGET_DIVISOR = 8;
 
     private static final int READY_BYTES_MIN = 32 << 10;
@@ -58,7 +55,6 @@ final class FetchService {
         return stream;
     }
 
-    /** Returns the identity of the client that opens a stream. */
     StreamClientIdentity caller(ServerCall<?, ?> call, Metadata headers) {
         return caller(ClientConnection.of(call), headers);
     }
@@ -86,18 +82,12 @@ final class FetchService {
         bytesSentFromDisk.add(fromDisk ? bytes : 0);
     }
 
-    /**
-     * Returns the current size limit of a fetch response. The limit shrinks as the broker's memory for responses fills
-     * up, so that active readers still make progress.
-     */
+    /** The limit shrinks as the response memory fills up, so that active readers still make progress. */
     int responseBytesMax() {
         return (int) responseBudget.suggestedReservationBytes(BatchReader.READ_BYTES_MAX, BUDGET_DIVISOR);
     }
 
-    /**
-     * Returns how many response bytes a new stream may buffer. With n streams open, it gets 1/(8n) of the memory limit
-     * for responses. Even many stalled streams then use only part of that memory.
-     */
+    /** With n streams open, a new one gets 1/(8n) of the response memory, so stalled ones use only part of it. */
     int streamBufferBytes() {
         long part = responseBudget.capacityBytes() / BUDGET_DIVISOR / Math.max(1, streams.size());
         return (int) Math.max(READY_BYTES_MIN, Math.min(READY_BYTES_MAX, part));

@@ -324,10 +324,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
     }
 
-    /**
-     * Delays a fetch request whose user has exceeded a quota, and rejects the request only when its long-polling time
-     * is over. An immediate rejection would make the client retry immediately.
-     */
+    /** Delays an over-quota request up to its long-polling time, as a rejected client would retry immediately. */
     private boolean throttle(Request request, UserQuota quota, Exhaustion exhaustion, long nowNanos) {
         if (!request.throttled) {
             request.throttled = true;

@@ -195,10 +195,7 @@ public final class ProduceFetchService implements ClientProtocol {
         return meter;
     }
 
-    /**
-     * Reserves memory for one of the user's produce requests. Returns false if the memory limit for client requests
-     * would be exceeded.
-     */
+    /** Returns false if the memory limit for client requests would be exceeded. */
     boolean reserveMemory(String user, int bytes) {
         if (!requestBudget.forUser(user).tryReserve(bytes)) {
             return false;

@@ -203,10 +203,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         return Optional.of(() -> dispatch(first, view.isLeader()));
     }
 
-    /**
-     * Returns an action that forwards a produce request to the leader. This replica enforces only the user's connection
-     * quota. The leader enforces the other quotas and checks the permissions.
-     */
+    /** This replica enforces only the connection quota. The leader checks the other quotas and the permissions. */
     private Runnable forward(Request request, ReplicaId leader) {
         boolean opens = forwarder == null;
         ProduceForwarder current = forwarder == null ? new ProduceForwarder(leader) : forwarder;

@@ -16,10 +16,7 @@ import java.util.function.LongSupplier;
  */
 final class ProducerIdOwnership {
 
-    /**
-     * The maximum number of producer IDs whose owner is tracked. It equals the number of producers for which the
-     * replicated state keeps deduplication data.
-     */
+    /** Equals the number of producers for which the replicated state keeps deduplication data. */
     private static final int PRODUCERS_MAX = 1_000_000;
 
     private static final long CLEANUP_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -71,10 +68,7 @@ final class ProducerIdOwnership {
         return true;
     }
 
-    /**
-     * Returns whether a producer that has been idle for the given time has expired from the deduplication state, so
-     * that its owner can be forgotten too.
-     */
+    /** Returns whether a producer idle for this long has left the deduplication state, and so needs no owner. */
     private static boolean isExpired(long nanos) {
         return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.DEDUP_WINDOW_MILLIS);
     }

@@ -29,10 +29,7 @@ import java.util.function.Predicate;
  */
 public final class AuditLog implements CommandApplier {
 
-    /**
-     * The number of retained audit events in the old format, in which all events share one retention limit instead of
-     * having one per category.
-     */
+    /** The number of retained events in the old format, in which all categories share one limit. */
     public static final int EVENTS_MAX = 10_000;
 
     private static final byte[] KEY_PREFIX = "change:".getBytes(StandardCharsets.US_ASCII);
@@ -55,10 +52,7 @@ public final class AuditLog implements CommandApplier {
     public record AuditEvent(long number, long millis, ByteBuffer details, Optional<ByteBuffer> outcome) {}
 
     private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.META);
-    /**
-     * The audit event numbers in each bucket, oldest first. A bucket is a category of events with its own retention
-     * limit.
-     */
+    /** Oldest first. A bucket is a category of events with its own retention limit. */
     private final Map<String, Deque<Long>> eventNumbersByBucket = new HashMap<>();
 
     private final Set<Long> bucketedEventNumbers = new HashSet<>();
@@ -91,10 +85,7 @@ public final class AuditLog implements CommandApplier {
         });
     }
 
-    /**
-     * Adds an audit event to a bucket (a category with its own retention limit), and returns all event numbers in that
-     * bucket.
-     */
+    /** Returns all event numbers in the bucket. */
     private Deque<Long> addToBucket(String room, long number) {
         Deque<Long> held = eventNumbersByBucket.computeIfAbsent(room, name -> new ArrayDeque<>());
         held.add(number);
@@ -209,10 +200,7 @@ public final class AuditLog implements CommandApplier {
         return changes;
     }
 
-    /**
-     * Reads the name of an audit event's bucket (retention category) from a stored row, and advances the buffer past
-     * the name.
-     */
+    /** Reads the bucket name, and advances the buffer past it. */
     private static String readBucket(ByteBuffer row) {
         byte[] room = new byte[row.getShort() & 0xffff];
         row.get(room);

@@ -183,7 +183,6 @@ public record BackupState(
                 graceUntilMillis);
     }
 
-    /** Returns a copy with the given backup timeline, and with the backup progress reset. */
     BackupState withTimeline(Optional<BackupTimeline> next, Optional<TimelineFork> from, long nowMillis) {
         return new BackupState(
                 mode,

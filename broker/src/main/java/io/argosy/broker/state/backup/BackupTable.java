@@ -39,10 +39,7 @@ public final class BackupTable implements CommandApplier {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile BackupState visibleState = BackupState.INITIAL;
 
-    /**
-     * The working copy of the state, which includes entries whose changes are not stored or visible yet. Applier thread
-     * only.
-     */
+    /** The working copy, including changes that are not stored or visible yet. Applier thread only. */
     private BackupState state = BackupState.INITIAL;
 
     public BackupTable(StateStore store, FeatureLevel features) {

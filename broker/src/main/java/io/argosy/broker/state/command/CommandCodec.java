@@ -10,18 +10,12 @@ final class CommandCodec {
     /** The default layout version. */
     private static final byte VERSION = 1;
 
-    /**
-     * The layout version of a settings command that carries settings copied from another broker group, rather than an
-     * operator's change.
-     */
+    /** The layout version for settings copied from another broker group, rather than changed by an operator. */
     private static final byte VERSION_SETTINGS_COPY = 2;
 
     private CommandCodec() {}
 
-    /**
-     * Returns the layout version of a settings command, which depends on whether it is a copy from another broker
-     * group.
-     */
+    /** Returns the layout version of a settings command. */
     static byte version(boolean copy) {
         return copy ? VERSION_SETTINGS_COPY : VERSION;
     }

@@ -22,19 +22,13 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     private static final byte CAUSE_ATOMIC_SEND = 5;
     private static final byte CAUSE_REDRIVE_TO_GROUP = 6;
 
-    /**
-     * The byte position of the encoded {@link Cause} in the payload. It follows the header, a part count (2 bytes) and
-     * the kind of cause (1 byte).
-     */
+    /** The {@link Cause} follows the header, a part count (2 bytes) and the kind of cause (1 byte). */
     private static final int CAUSE_POSITION = HEADER_BYTES + 3;
 
     /** The reason for enqueuing the messages, which is also the precondition of the command. */
     public sealed interface Cause {
 
-        /**
-         * Returns the message that this command moves into or out of a dead-letter queue; empty if the command has
-         * another cause.
-         */
+        /** Returns the message that moves into or out of a dead-letter queue; empty for other causes. */
         default Optional<LeasedMessage> movedMessage() {
             if (this instanceof RedriveToGroup redrive) {
                 return Optional.of(redrive.deadLetter());
@@ -252,10 +246,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         return payload.slice((int) lengthAt + 4, length);
     }
 
-    /**
-     * Returns the only consumer group that may receive the command's messages. Only a command that moves messages back
-     * from a dead-letter queue can have this restriction. Returns empty for all other commands.
-     */
+    /** Returns the only consumer group that may receive the messages, if any. Only a redrive can have one. */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
                 || payload.get(payload.position() + CAUSE_POSITION - 1) != CAUSE_REDRIVE_TO_GROUP) {
@@ -264,10 +255,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());
     }
 
-    /**
-     * Returns the message batch that is nested in a RELEASE or RELEASE_COMPACT command, or the payload itself for other
-     * command kinds.
-     */
+    /** Returns the batch nested in a RELEASE or RELEASE_COMPACT command, or else the payload itself. */
     public static ByteBuffer publishPayload(ByteBuffer payload) {
         Kind kind = Command.kindOf(payload);
         if (kind == Kind.RELEASE_COMPACT) {

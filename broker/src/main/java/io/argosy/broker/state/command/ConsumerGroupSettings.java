@@ -39,10 +39,7 @@ public record ConsumerGroupSettings(
     public static final ConsumerGroupSettings NONE =
             new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
-    /**
-     * The default time for which a consumer group's message filter stays in effect after the last consumer with that
-     * filter has disconnected.
-     */
+    /** How long a filter stays in effect by default after its last consumer has disconnected. */
     public static final Duration FILTER_RETENTION_DEFAULT = Duration.ofDays(1);
 
     /** The lowest allowed setting for the time that a consumer has to acknowledge a delivered message. */
@@ -58,10 +55,7 @@ public record ConsumerGroupSettings(
 
     public static final int DELAYS_MAX = 64;
 
-    /**
-     * The longest allowed retry delay. It equals the longest time for which a delivered message can stay hidden from
-     * other consumers.
-     */
+    /** The longest allowed retry delay, which equals the longest invisible duration. */
     public static final Duration DELAY_MAX = Duration.ofHours(12);
 
     /**
@@ -184,9 +178,7 @@ public record ConsumerGroupSettings(
                 attempts, retryDelays, start, pause, filterRetention, allFailPolicy, timeout, changedMillis);
     }
 
-    /**
-     * Returns whether the consumer group starts at the latest offset, skipping messages stored before it subscribed.
-     */
+    /** Returns whether the consumer group skips the messages that were stored before it subscribed. */
     public boolean startsAtTheEnd() {
         return start.equals(Optional.of(StartPosition.LATEST));
     }

@@ -26,17 +26,11 @@ public record CreateTopic(
 
     public static final Duration RETENTION_DEFAULT = Duration.ofDays(3);
 
-    /**
-     * The maximum number of queues per topic. More are never needed, because several consumers can read one queue in
-     * parallel.
-     */
+    /** A topic never needs more queues, because several consumers can read one queue in parallel. */
     public static final int QUEUE_COUNT_MAX = 1 << 16;
 
     private static final byte VERSION = 1;
-    /**
-     * The second layout version of this command, which appends {@link TopicSettings} to the fields of version 1. It is
-     * used only for settings that version 1 cannot express.
-     */
+    /** Layout version 2 appends {@link TopicSettings}. Used only for settings that version 1 cannot express. */
     private static final byte VERSION_SETTINGS = 2;
 
     /** Creates the command with default settings, which every broker version can apply. */

@@ -16,10 +16,7 @@ import java.util.List;
  */
 public record ExtendTopicToBrokerGroup(
         long timestampMillis, String name, TopicSettings settings, List<Subscriber> subscribers) implements Command {
-    /**
-     * The layout version that distinguishes this command from a plain topic creation. Both have the command kind
-     * CREATE_TOPIC.
-     */
+    /** Distinguishes this command from a plain topic creation, which also has the kind CREATE_TOPIC. */
     private static final byte VERSION = 3;
 
     public ExtendTopicToBrokerGroup {

@@ -6,10 +6,7 @@ package io.argosy.broker.state.command;
  */
 public sealed interface PendingReleaseCondition {
 
-    /**
-     * Encodes this condition as a number: the delivery time in epoch milliseconds, or 0 for a transaction commit. The
-     * number is persisted, and is part of the identifiers of delayed and transactional messages.
-     */
+    /** The delivery time in epoch milliseconds, or 0 for a commit. Persisted, and part of pending message IDs. */
     long code();
 
     static PendingReleaseCondition ofCode(long code) {
@@ -19,10 +16,7 @@ public sealed interface PendingReleaseCondition {
     /** The condition of a transactional message, which is appended to its queue when its transaction commits. */
     record Commit() implements PendingReleaseCondition {
 
-        /**
-         * The reserved value that is stored in place of a delivery time for a message that waits for a transaction
-         * commit.
-         */
+        /** Stored in place of a delivery time for a message that waits for a transaction commit. */
         private static final long CODE = 0;
 
         @Override

@@ -106,9 +106,7 @@ public final class PublishBatch implements Command {
         return position;
     }
 
-    /**
-     * Returns a view of the bytes of the message with the given index in this batch. Takes time linear in the index.
-     */
+    /** Returns a view of a message's bytes, in time linear in the ordinal. */
     public ByteBuffer message(int ordinal) {
         return payload.slice(positionOf(ordinal), messageLength(ordinal));
     }
@@ -118,10 +116,7 @@ public final class PublishBatch implements Command {
         return payload.duplicate();
     }
 
-    /**
-     * Returns a batch with a consecutive range of these messages. The messages are copied unless the range is the whole
-     * batch.
-     */
+    /** Returns a batch with a range of these messages, which are copied unless the range is the whole batch. */
     public PublishBatch slice(int first, int partCount) {
         if (partCount == count) {
             return this;
@@ -139,10 +134,7 @@ public final class PublishBatch implements Command {
         return part.build();
     }
 
-    /**
-     * Returns the bytes that precede the messages in a batch of the given size: the header, and a table with each
-     * message's length and tag hash.
-     */
+    /** Returns the size of the header and the table of lengths and tag hashes that precede the messages. */
     public static int overheadBytes(int count) {
         return MESSAGE_TABLE_POSITION + count * MESSAGE_OVERHEAD_BYTES;
     }

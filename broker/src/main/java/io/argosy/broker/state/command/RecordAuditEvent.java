@@ -30,10 +30,7 @@ public record RecordAuditEvent(
         }
     }
 
-    /**
-     * Creates the command in layout version 1, which has no bucket (retention category). Every broker version with an
-     * audit log can apply it.
-     */
+    /** Creates the command in layout version 1, without a bucket. Every version with an audit log can apply it. */
     public RecordAuditEvent(long timestampMillis, long eventNumber, ByteBuffer content) {
         this(timestampMillis, eventNumber, "", 0, content);
     }

@@ -12,10 +12,7 @@ import java.util.UUID;
 public record RecordBackupProgress(long timestampMillis, UUID timeline, boolean takenOver, BackupProgress progress)
         implements Command {
 
-    /**
-     * The timeline in a report of a take-over that was found while the broker group had no current timeline, because
-     * its backup was reset or disabled.
-     */
+    /** The timeline in a report of a take-over that was found while the backup was reset or disabled. */
     public static final UUID NO_TIMELINE = new UUID(0, 0);
 
     @Override

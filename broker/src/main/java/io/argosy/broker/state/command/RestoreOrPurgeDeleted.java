@@ -39,18 +39,12 @@ public record RestoreOrPurgeDeleted(
                 Kind.DELETED_GROUP, timestampMillis, groupId, step, untilMillis, handlesFrom, name);
     }
 
-    /**
-     * Returns a command that permanently deletes a soft-deleted topic, provided that its restore deadline is still the
-     * given one.
-     */
+    /** Returns a command that purges a soft-deleted topic if its restore deadline is still the given one. */
     public static RestoreOrPurgeDeleted purgeTopic(long timestampMillis, int topicId, long untilMillis) {
         return ofTopic(timestampMillis, topicId, Action.GONE, untilMillis, 0, "");
     }
 
-    /**
-     * Returns a command that permanently deletes a soft-deleted consumer group, provided that its restore deadline is
-     * still the given one.
-     */
+    /** Returns a command that purges a soft-deleted consumer group if it still has the given restore deadline. */
     public static RestoreOrPurgeDeleted purgeGroup(long timestampMillis, int groupId, long untilMillis) {
         return ofGroup(timestampMillis, groupId, Action.GONE, untilMillis, 0, "");
     }

@@ -17,7 +17,6 @@ public record StorePendingMessages(
 
     private static final byte VERSION = 1;
 
-    /** The layout version that includes the sending user. */
     private static final byte VERSION_WITH_USER = 2;
 
     public StorePendingMessages {

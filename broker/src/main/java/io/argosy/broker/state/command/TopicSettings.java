@@ -97,10 +97,7 @@ public record TopicSettings(
         this(whenFull, retention, type, permission, queueCount, groupQueues, 0);
     }
 
-    /**
-     * Returns whether these settings contain only the attributes that already existed at feature level (format version)
-     * 2: the retention and the full-log policy.
-     */
+    /** Returns whether these settings contain at most the retention and the full-log policy. */
     public boolean hasOnlyFeatureLevel2Attributes() {
         return type.isEmpty()
                 && permission.isEmpty()

@@ -49,10 +49,7 @@ public final class FeatureLevel implements CommandApplier {
         return current >= feature.level();
     }
 
-    /**
-     * Returns an error message that explains why the feature is unavailable and how to enable it; empty if it is
-     * enabled.
-     */
+    /** Returns why the feature is unavailable and how to enable it; empty if it is enabled. */
     public Optional<String> disabledReason(Feature feature) {
         return isOn(feature)
                 ? Optional.empty()

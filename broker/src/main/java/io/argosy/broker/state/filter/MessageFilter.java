@@ -121,18 +121,12 @@ public final class MessageFilter {
         return condition.isPresent() ? text.substring(SQL_PREFIX.length()) : text;
     }
 
-    /**
-     * Returns whether this filter selects by tag. Such a filter can skip most non-matching messages by the tag hash in
-     * the queue index, without reading them.
-     */
+    /** Returns whether this filter selects by tag, so that the index's tag hashes rule out most other messages. */
     public boolean isTagFilter() {
         return !tags.isEmpty();
     }
 
-    /**
-     * Returns whether a message with this tag hash may match. Hashes can collide, so only {@link #matches} is
-     * definitive.
-     */
+    /** Returns whether the tag hash may match. Hashes can collide, so only {@link #matches} is definitive. */
     public boolean mayMatch(int tagHash) {
         if (tags.isEmpty()) {
             return true;

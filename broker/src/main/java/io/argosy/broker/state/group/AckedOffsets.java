@@ -27,7 +27,6 @@ public final class AckedOffsets {
         baseOffset = source.baseOffset;
     }
 
-    /** Returns the lowest unacknowledged offset. */
     long baseOffset() {
         return baseOffset;
     }
@@ -41,10 +40,7 @@ public final class AckedOffsets {
         return offset < baseOffset || aboveBase.contains(offset);
     }
 
-    /**
-     * Acknowledges the offsets in [first, end). If the range includes the lowest unacknowledged offset, that offset
-     * advances to the next gap.
-     */
+    /** Acknowledges [first, end). If the range includes the base offset, that offset advances to the next gap. */
     void add(long first, long end) {
         if (first > baseOffset) {
             aboveBase.add(first, end);
@@ -66,18 +62,12 @@ public final class AckedOffsets {
         return aboveBase.nextMissing(Math.max(from, baseOffset));
     }
 
-    /**
-     * Returns the lowest acknowledged offset that is at least {@code from}. Only out-of-order acknowledgements count,
-     * which are those above the lowest unacknowledged offset.
-     */
+    /** Returns the lowest acknowledged offset that is at least {@code from} and above the base offset. */
     OptionalLong nextAcked(long from) {
         return aboveBase.next(from);
     }
 
-    /**
-     * Returns the number of acknowledged offsets in [first, end). The range must not start below the lowest
-     * unacknowledged offset.
-     */
+    /** Counts the acknowledged offsets in [first, end), which must not start below the base offset. */
     long count(long first, long end) {
         // A range without an upper bound is common and may span a large bitmap. It is cheaper to count the few offsets
         // before the range and subtract them from the total.
@@ -89,7 +79,6 @@ public final class AckedOffsets {
         return aboveBase.chunk(number);
     }
 
-    /** Returns the numbers of the fixed-size chunks that are allocated in the bitmap of acknowledged offsets. */
     Set<Long> chunkNumbers() {
         return aboveBase.chunkNumbers();
     }

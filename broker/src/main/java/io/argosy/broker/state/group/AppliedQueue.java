@@ -15,10 +15,7 @@ import java.util.TreeSet;
  */
 final class AppliedQueue {
 
-    /**
-     * The maximum number of obsolete rows of the acknowledgement bitmap that are deleted one by one. Above it, a
-     * RocksDB range deletion is used, which slows reads until the next compaction.
-     */
+    /** More obsolete bitmap rows than this get a range deletion, which slows reads until the next compaction. */
     private static final int SINGLE_KEY_DELETES_MAX = 64;
 
     final StoredQueue key;

@@ -53,17 +53,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private static final int TOMBSTONES_MAX = 1000;
 
-    /**
-     * After a deleted topic is restored, push consumers get this long to acknowledge the messages that they still hold.
-     * All replicas must use the same value.
-     */
+    /** How long push consumers get to acknowledge after a topic is restored. Must be equal on all replicas. */
     private static final long ACK_GRACE_AFTER_RESTORE_MILLIS = 30_000;
 
     private final Map<String, Group> groups = new TreeMap<>();
-    /**
-     * The consumer groups that are deleted but can still be restored, by id. Their progress is frozen, except that it
-     * is removed for a topic that is deleted permanently.
-     */
+    /** By ID. Their progress is frozen, except that it is removed for a topic that is deleted permanently. */
     private final Map<Integer, Group> softDeletedGroups = new TreeMap<>();
 
     private final IntPredicate topicExists;
@@ -74,19 +68,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private int lastGroupId;
     /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstGroupIdWithAckTimeout;
-    /**
-     * The lowest nonce (delivery number) that a newly created consumer group accepts in a receipt handle. Lower nonces
-     * may come from a deleted consumer group of the same name.
-     */
+    /** The lowest nonce that a new consumer group accepts. Lower ones may be from a deleted group of that name. */
     private long minValidNonce;
 
     // The number of changes to consumer group settings since this process started. The count differs between replicas,
     // so the result of applying a log entry must not depend on it.
     private long settingsChangeCount;
-    /**
-     * The most recently deleted consumer groups by name, each with the modification time of its settings. Settings are
-     * copied between brokers, and without this record a copy could recreate a deleted consumer group.
-     */
+    /** The settings' modification times of recently deleted consumer groups, so that no sync recreates them. */
     private final Map<String, Long> tombstoneMillisByGroup = new LinkedHashMap<>();
 
     // The following fields hold changes that are not yet written to the store. Only the applier thread uses them.
@@ -403,7 +391,6 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    /** Deletes the consumer group and its progress permanently. */
     private void purge(Group group) {
         softDeletedGroups.remove(group.stored.groupId());
         group.topics.values().forEach(queues -> dirtyQueues.removeAll(queues.values()));
@@ -664,10 +651,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         });
     }
 
-    /**
-     * Returns the lowest nonce (delivery number) of a valid receipt handle for this consumer group. Lower nonces belong
-     * to a deleted predecessor with the same name.
-     */
+    /** Returns the lowest valid receipt handle nonce. Lower ones belong to a deleted group of the same name. */
     public synchronized long minValidHandleNonce(String group) {
         return findGroup(group).map(known -> known.stored.minValidNonce()).orElse(minValidNonce);
     }
@@ -677,10 +661,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return findGroup(group).map(known -> known.progressChangeCount).orElse(0L);
     }
 
-    /**
-     * Returns whether the consumer group has consumed any message that is still retained. The group would receive such
-     * messages again if its progress were deleted.
-     */
+    /** Returns whether deleting the consumer group's progress would redeliver messages that it has consumed. */
     public boolean hasReadRetainedMessages(String name) {
         // As in group(), look up the offsets outside the lock.
         Map<GroupQueueKey, Long> minOffsets = firstUnreadOffsetsByQueue(name);

@@ -25,10 +25,7 @@ public interface ConsumerGroupViews {
     /** Returns whether the counts of deleted messages are replicated. They are reset when this becomes true. */
     boolean hasReplicatedDeletionCounts();
 
-    /**
-     * Returns the settings that are explicitly configured for the consumer group, without defaults. They are empty if
-     * the group does not exist.
-     */
+    /** Returns the consumer group's explicit settings, without defaults; empty if it does not exist. */
     ConsumerGroupSettings settings(String name);
 
     /**
@@ -74,15 +71,10 @@ public interface ConsumerGroupViews {
             long deletedUnreadCount,
             long endOffset) {}
 
-    /**
-     * Returns the filters that current or recent members of the consumer group use for the topic, sorted by expression.
-     */
+    /** Returns the filters that current or recent members use for the topic, sorted by expression. */
     List<RetainedFilter> retainedFilters(String name, int topicId);
 
-    /**
-     * Returns unacknowledged messages that were delivered to the consumer group more than once, at most
-     * {@code maxOfQueue} per queue.
-     */
+    /** Returns unacknowledged messages that were delivered more than once, at most {@code maxOfQueue} per queue. */
     List<FailingMessageView> failingMessages(String name, int maxOfQueue);
 
     /**
@@ -92,10 +84,7 @@ public interface ConsumerGroupViews {
      */
     record FailingMessageView(int topicId, int queueId, long offset, int attempts, long invisibleUntilMillis) {}
 
-    /**
-     * Returns the first unread offset of each consumer group in each queue of the topic. The message at that offset may
-     * be deleted, or may not exist yet.
-     */
+    /** Returns the offset per consumer group and queue. Its message may be deleted, or may not exist yet. */
     List<FirstUnreadOffset> firstUnreadOffsets(int topicId);
 
     /**

@@ -35,10 +35,7 @@ import java.util.UUID;
  */
 public final class ConsumerMetadataTable implements CommandApplier {
 
-    /**
-     * The maximum number of records in the table, each about 200 bytes. All replicas must evict at the same limit, so
-     * changing it needs a new feature level.
-     */
+    /** About 200 bytes each. All replicas must evict at the same limit, so a change needs a new feature level. */
     static final int RECORDS_MAX = 50_000;
 
     private static final byte[] KEY_PREFIX = "consumer:".getBytes(StandardCharsets.US_ASCII);
@@ -48,10 +45,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
 
     private final Map<UUID, UpdateConsumerMetadata.Change> recordsByDigest = new HashMap<>();
 
-    /**
-     * The keys of the records, oldest first, by the user who last changed them. A full table evicts the oldest record
-     * of the user with the most records.
-     */
+    /** Oldest first, by the user who last changed them. A full table evicts the largest owner's oldest record. */
     private final Map<String, Set<UUID>> digestsByOwner = new TreeMap<>();
 
     private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.META);

@@ -74,18 +74,12 @@ public record Lease(
         return attempt > 0 || nonce != 0;
     }
 
-    /**
-     * Returns whether the message was sent to a push consumer, but is not yet known to have arrived. A broken
-     * connection may still have lost it.
-     */
+    /** Returns whether the message was sent to a push consumer, but a broken connection may still have lost it. */
     public boolean isUnconfirmed() {
         return autoRenew() && attemptKey != 0;
     }
 
-    /**
-     * Returns a copy of this lease that records that the consumer has certainly received the message. A lost connection
-     * or a failover then no longer causes an early redelivery.
-     */
+    /** Returns a copy marked as received, so that a lost connection or a failover causes no early redelivery. */
     public Lease asConfirmed() {
         return new Lease(attempt, visibleAtMillis, nonce, clientId, 0, kind, failure);
     }
@@ -111,17 +105,12 @@ public record Lease(
         return nonce < 0;
     }
 
-    /**
-     * Returns whether an offset reset moved the consumer group past this message while a consumer was processing it.
-     */
+    /** Returns whether an offset reset skipped this message while a consumer was processing it. */
     public boolean isSkipped() {
         return isStale() && attempt == 0;
     }
 
-    /**
-     * Returns the nonce (the number that identifies a delivery) in the consumer's receipt handle. An offset reset
-     * invalidates a lease by negating its stored nonce, but this method still returns the original value.
-     */
+    /** Returns the original nonce, even if an offset reset has negated the stored one to invalidate the lease. */
     public long receiptHandleNonce() {
         return Math.abs(nonce);
     }
@@ -131,10 +120,7 @@ public record Lease(
         return !clientId.isEmpty() && visibleAtMillis > nowMillis;
     }
 
-    /**
-     * Returns the lease for a message that never reached its client: the message is visible immediately, and the
-     * attempt is not counted.
-     */
+    /** Returns the lease for a message that never arrived: visible immediately, with the attempt not counted. */
     public Lease asUndelivered() {
         return new Lease(attempt - 1, 0, 0, "", 0, false);
     }

@@ -18,10 +18,7 @@ public final class OffsetSet {
     public static final int OFFSETS_PER_CHUNK = 4096;
     private static final int WORDS_PER_CHUNK = OFFSETS_PER_CHUNK / Long.SIZE;
 
-    /**
-     * An all-ones array that is shared by every bitmap chunk whose offsets are all in the set. It must never be
-     * modified.
-     */
+    /** The all-ones array that all full chunks share. It must never be modified. */
     private static final long[] FULL_CHUNK = new long[WORDS_PER_CHUNK];
 
     static {
@@ -195,9 +192,7 @@ public final class OffsetSet {
                 .map(long[]::clone);
     }
 
-    /**
-     * Returns the numbers of the allocated bitmap chunks. An offset belongs to chunk {@code offset / OFFSETS_PER_CHUNK}.
-     */
+    /** Returns the allocated chunks. An offset belongs to chunk {@code offset / OFFSETS_PER_CHUNK}. */
     Set<Long> chunkNumbers() {
         return Set.copyOf(chunks.keySet());
     }

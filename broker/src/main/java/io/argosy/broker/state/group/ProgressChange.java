@@ -10,10 +10,7 @@ public sealed interface ProgressChange {
 
     void applyTo(QueueProgress progress);
 
-    /**
-     * Merges this change with the following one, if both acknowledge messages or both set the same lease, and their
-     * offset ranges are adjacent. Otherwise returns empty.
-     */
+    /** Merges adjacent ranges if both changes acknowledge or both set the same lease; otherwise returns empty. */
     default Optional<ProgressChange> merge(ProgressChange next) {
         if (this instanceof Acked acked
                 && next instanceof Acked more

@@ -44,10 +44,7 @@ public final class QueueProgress {
         minValidNonce = source.minValidNonce;
     }
 
-    /**
-     * Returns the lowest nonce (the number that identifies a delivery) that a receipt handle must have to be valid. An
-     * offset reset raises it to invalidate older handles; it is 0 if there was no reset.
-     */
+    /** Returns the lowest valid receipt handle nonce: 0 until an offset reset raises it to invalidate handles. */
     public long minValidNonce() {
         return minValidNonce;
     }
@@ -141,10 +138,7 @@ public final class QueueProgress {
                 || !leases.tailMap(first, true).isEmpty();
     }
 
-    /**
-     * Returns how many messages in the offset range [from, end) are not acknowledged, skipped or committed. Messages in
-     * flight are unread.
-     */
+    /** Counts the messages in [from, end) that are not acknowledged, skipped or committed, even if in flight. */
     long countUnread(long from, long end) {
         long first = Math.max(from, firstUnread());
         if (first >= end) {
@@ -230,10 +224,7 @@ public final class QueueProgress {
         leases.put(offset, lease);
     }
 
-    /**
-     * Recomputes the lowest offset that is neither acknowledged nor leased. Call this after all acknowledgements and
-     * leases have been loaded from the store.
-     */
+    /** Recomputes the lowest offset that is neither acknowledged nor leased. Call this after loading both. */
     void onRestored() {
         nextOffset = nextUndelivered(acked.baseOffset());
     }

@@ -24,10 +24,7 @@ final class RetainedFilterMerger {
 
     private RetainedFilterMerger() {}
 
-    /**
-     * Applies additions, updates and removals to the stored filters, and evicts the least recently used filters above
-     * the size limits. Returns the result sorted by expression.
-     */
+    /** Applies the changes, evicts the least recently used filters above the limits, and sorts by expression. */
     static List<RetainedFilter> merge(List<RetainedFilter> before, List<RetainedFilter> changes) {
         TreeSet<RetainedFilter> filters = new TreeSet<>(RetainedFilter.BY_EXPRESSION);
         filters.addAll(before);

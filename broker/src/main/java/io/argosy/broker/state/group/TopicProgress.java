@@ -23,10 +23,7 @@ public record TopicProgress(
     /** Looks up the time at which a message was stored. */
     @FunctionalInterface
     public interface StoreTimes {
-        /**
-         * Returns when the first message at or after the offset was stored, in epoch milliseconds; empty if there is no
-         * such message.
-         */
+        /** Returns the store time, in epoch milliseconds, of the first message at or after the offset, if any. */
         OptionalLong millisAt(int topicId, int queueId, long queueOffset);
     }
 

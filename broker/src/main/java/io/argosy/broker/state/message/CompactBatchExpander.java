@@ -33,16 +33,10 @@ public final class CompactBatchExpander {
     private static final int QUEUE_ID_FIELD = 13;
     private static final int ENCODING_IDENTITY = 1;
 
-    /**
-     * An upper bound on how much a message grows when it is taken out of its batch and gets its own topic, id,
-     * timestamps and protobuf field tags.
-     */
+    /** An upper bound on a message's growth when it gets its own topic, id, timestamps and field tags. */
     private static final int MESSAGE_BYTES_MAX = 512;
 
-    /**
-     * The protobuf framing bytes (field tags and lengths) of one message, for its topic, topic name, system properties,
-     * id and body.
-     */
+    /** The field tags and lengths of one message's topic, topic name, system properties, id and body. */
     private static final int FRAMING_BYTES = 10;
 
     private static final int TIME_BYTES = 12;
@@ -82,10 +76,7 @@ public final class CompactBatchExpander {
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
 
-    /**
-     * Estimates the total size of the batch as individual messages, in constant time and to within a few bytes per
-     * message.
-     */
+    /** Estimates the expanded size of the batch, in constant time and to within a few bytes per message. */
     public long sizeBytes() {
         long each = (long) FRAMING_BYTES
                 + topic.length
@@ -114,19 +105,13 @@ public final class CompactBatchExpander {
         return batch.hasMessageGroups() ? ProtoMessageValidator.TYPE_FIFO : ProtoMessageValidator.TYPE_NORMAL;
     }
 
-    /**
-     * Returns the message at this index of the batch as an individual message. The index must not decrease between
-     * calls.
-     */
+    /** Expands one message. The ordinal must not decrease between calls. */
     public ByteBuffer message(int ordinal) {
         cursor.moveTo(ordinal);
         return message(cursor);
     }
 
-    /**
-     * Returns the message at the cursor as an individual message. This method changes no state, so threads with their
-     * own cursors may call it concurrently.
-     */
+    /** Expands the cursor's message. Stateless, so threads with their own cursors may call it concurrently. */
     public ByteBuffer message(CompactBatchCursor cursor) {
         int ordinal = cursor.ordinal();
         int topicBytes = CodedOutputStream.computeByteArraySize(RESOURCE_NAME_FIELD, topic);

@@ -25,10 +25,7 @@ import java.time.Duration;
  */
 public final class DeliveredMessageEncoder {
 
-    /**
-     * The protobuf field number of the delivered message, which is the same in ReceiveMessageResponse and
-     * PullMessageResponse.
-     */
+    /** The same field number in ReceiveMessageResponse and PullMessageResponse. */
     private static final int RESPONSE_MESSAGE_FIELD = 2;
 
     private static final int TOPIC_FIELD = 1;
@@ -51,10 +48,7 @@ public final class DeliveredMessageEncoder {
     private static final byte[] NONE = {};
     private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
 
-    /**
-     * An upper bound on the encoded size of the fields that the broker adds to a delivered message, excluding the store
-     * host and receipt handle strings.
-     */
+    /** An upper bound on the fields that the broker adds, excluding the store host and receipt handle strings. */
     private static final int FIXED_BYTES_MAX = 256;
 
     private final String storeHost;
@@ -79,10 +73,7 @@ public final class DeliveredMessageEncoder {
         return encode(stored, metadata, false);
     }
 
-    /**
-     * Encodes a message as {@link #encodeMessage} does, and wraps it as field 2 of a ReceiveMessageResponse or
-     * PullMessageResponse.
-     */
+    /** Like {@link #encodeMessage}, wrapped as field 2 of a ReceiveMessageResponse or PullMessageResponse. */
     public ByteString encodeResponse(ByteBuffer stored, DeliveryMetadata metadata) {
         return encode(stored, metadata, true);
     }

@@ -52,10 +52,7 @@ public final class SystemPropertyReader {
         visitKeys(systemPropertyCursor(message, position, length), message, visitor);
     }
 
-    /**
-     * Visits each message key like {@link #visitKeys}, but the byte range holds only a message's system properties instead
-     * of the whole message. The Argosy client's batches store them that way.
-     */
+    /** Like {@link #visitKeys}, for a range with only the system properties, as compact batches store them. */
     public static void visitKeysIn(ByteBuffer system, int position, int length, RangeVisitor visitor) {
         visitKeys(new ProtobufFieldCursor(system, position, position + length), system, visitor);
     }
@@ -69,10 +66,7 @@ public final class SystemPropertyReader {
         }
     }
 
-    /**
-     * Returns the hash of the message's FIFO message group (ordering key), computed with {@link BytesHash#ofTag}, or 0
-     * if it has none.
-     */
+    /** Returns the {@link BytesHash#ofTag} hash of the message group, or 0 if the message has none. */
     public static int groupHashOf(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         int hash = 0;

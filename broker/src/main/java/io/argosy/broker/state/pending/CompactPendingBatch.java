@@ -15,20 +15,14 @@ import java.util.Optional;
  */
 final class CompactPendingBatch implements PendingMessageBatch {
 
-    /**
-     * A cursor position is saved once per this many messages of the batch. A cursor only moves forward, but
-     * transactions end in any order, so the saved positions provide fast random access.
-     */
+    /** Saved cursors give fast random access: a cursor only moves forward, but transactions end in any order. */
     private static final int MESSAGES_PER_CURSOR = 32;
 
     private final StorePendingBatch command;
     private final CompactBatch batch;
     private final CompactBatchExpander expander;
 
-    /**
-     * Cursors positioned at every {@link #MESSAGES_PER_CURSOR}-th message of the batch, as starting points for random access. They
-     * are never moved; a reader advances a copy.
-     */
+    /** One cursor per {@link #MESSAGES_PER_CURSOR} messages. They are never moved; a reader advances a copy. */
     private final CompactBatchCursor[] cursors;
 
     CompactPendingBatch(StorePendingBatch command) {

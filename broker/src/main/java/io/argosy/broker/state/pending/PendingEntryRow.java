@@ -20,10 +20,7 @@ import java.util.stream.IntStream;
  */
 final class PendingEntryRow {
 
-    /**
-     * The delayed messages of a log entry are tracked in one row only if their delivery times differ by less than this.
-     * With times further apart, the leader would reread a large log entry for each message.
-     */
+    /** A row's delivery times must differ by less, or the leader would reread a large entry for each message. */
     static final int DUE_SPAN_MILLIS = 1000;
 
     private static final byte VERSION = 1;
@@ -43,10 +40,7 @@ final class PendingEntryRow {
     private static final byte PENDING = 0;
     private static final byte CANCELLED = 1;
     private static final byte COMMITTED = 2;
-    /**
-     * The message is no longer tracked in this row: it was enqueued at its delivery time, or copied to a separate row
-     * of the state store.
-     */
+    /** The message was enqueued at its delivery time, or copied to a separate row of the state store. */
     private static final byte UNTRACKED = 3;
 
     private final long logIndex;
@@ -123,18 +117,12 @@ final class PendingEntryRow {
         return row.getShort(COUNT_POS) & 0xffff;
     }
 
-    /**
-     * Returns how many messages of the log entry still wait for their delivery time or the end of their transaction,
-     * excluding those copied to separate rows.
-     */
+    /** Excludes the messages that were copied to separate rows. */
     int pendingCount() {
         return row.getShort(PENDING_COUNT_POS) & 0xffff;
     }
 
-    /**
-     * Estimates the total size of the log entry's messages that still wait to be enqueued. The estimate uses the
-     * average message size, because the row has no per-message sizes.
-     */
+    /** An estimate from the average message size, because the row has no per-message sizes. */
     long pendingBytes() {
         return (long) row.getInt(SIZE_POS) * pendingCount() / count();
     }
@@ -143,18 +131,12 @@ final class PendingEntryRow {
         return isTransactional() && pendingCount() > 0;
     }
 
-    /**
-     * Returns whether the row can be deleted: all its messages have stopped waiting, and the time for remembering their
-     * commits and cancellations has passed.
-     */
+    /** True once no message is pending and the time for remembering commits and cancellations has passed. */
     boolean isExpired(long nowMillis) {
         return pendingCount() == 0 && nowMillis >= row.getLong(EXPIRY_POS);
     }
 
-    /**
-     * Returns the metadata of the message at the given position in the log entry, without its bytes; empty if this row
-     * does not track that message.
-     */
+    /** Returns the message without its bytes; empty if this row does not track it. */
     Optional<PendingMessage> find(int ordinal) {
         if (ordinal >= count() || status(ordinal) == UNTRACKED) {
             return Optional.empty();
@@ -175,19 +157,13 @@ final class PendingEntryRow {
                 PendingMessage.NO_BYTES));
     }
 
-    /**
-     * Records that a delayed or transactional message was committed or canceled. The row's lifetime is extended, so
-     * that a retried request can still learn that outcome.
-     */
+    /** Records a commit or cancellation, and extends the row's lifetime so that a retry can learn the outcome. */
     void recordOutcome(PendingMessage ended) {
         setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : CANCELLED);
         row.putLong(EXPIRY_POS, Math.max(row.getLong(EXPIRY_POS), ended.expiryMillis()));
     }
 
-    /**
-     * Stops tracking the message at the given position in the log entry, because it was enqueued or copied to a
-     * separate row of the state store.
-     */
+    /** Stops tracking a message that was enqueued or copied to a separate row. */
     void untrack(int ordinal) {
         setStatus(ordinal, UNTRACKED);
     }
@@ -196,10 +172,7 @@ final class PendingEntryRow {
         row.put(STATUSES_POS + ordinal, fate).putShort(PENDING_COUNT_POS, (short) (pendingCount() - 1));
     }
 
-    /**
-     * Returns the earliest delivery time of the row's waiting messages, or their arrival time if they are
-     * transactional. If no message is waiting, returns the time at which the row expires.
-     */
+    /** Returns the earliest pending delivery time (arrival time, if transactional), or else the row's expiry. */
     long nextDueMillis() {
         if (pendingCount() == 0) {
             return row.getLong(EXPIRY_POS);
@@ -261,10 +234,7 @@ final class PendingEntryRow {
         return row.get(STATUSES_POS + ordinal);
     }
 
-    /**
-     * Returns how many milliseconds after the log entry's earliest delivery time the given message is due; 0 for a
-     * transactional message.
-     */
+    /** Returns the due time relative to the entry's earliest one; 0 for a transactional message. */
     private int dueDeltaMillis(int ordinal) {
         return isTransactional() ? 0 : row.getShort(STATUSES_POS + count() + 2 * ordinal);
     }

@@ -36,10 +36,7 @@ final class PendingEntryTable {
      */
     private record Change(Optional<PendingEntryRow> before, Optional<PendingEntryRow> after) {
 
-        /**
-         * Returns the row to write to the store. Returns empty if the row is no longer needed, because it has neither a
-         * waiting message nor a commit or cancellation to remember.
-         */
+        /** Empty if the row has neither a pending message nor a commit or cancellation to remember. */
         Optional<PendingEntryRow> rowToStore() {
             return after.filter(row -> !row.isExpired(0));
         }
@@ -47,17 +44,11 @@ final class PendingEntryTable {
 
     private final StateStore store;
 
-    /**
-     * The recently written rows, by log index. This cache never differs from the store, because only the applier thread
-     * fills it, and that thread evicts a row before changing it in the store.
-     */
+    /** Never stale: only the applier thread fills it, and evicts a row before changing it in the store. */
     private final LogIndexLruCache<PendingEntryRow> rowCache =
             new LogIndexLruCache<>(CACHE_BYTES_MAX, row -> row.encode().length + ROW_OVERHEAD_BYTES);
 
-    /**
-     * The row changes made by the batch of log entries that is being applied, by log index. They are not in the store
-     * yet.
-     */
+    /** The unwritten changes of the batch that is being applied, by log index. */
     private final Map<Long, Change> changes = new HashMap<>();
 
     PendingEntryTable(StateStore store) {
@@ -94,9 +85,6 @@ final class PendingEntryTable {
 
     // The following methods are called only on the applier thread.
 
-    /**
-     * Returns the row of the log entry with the given index, including changes that are not written to the store yet.
-     */
     Optional<PendingEntryRow> findIncludingUnwritten(long logIndex) {
         Change change = changes.get(logIndex);
         return change == null ? find(logIndex) : change.after;
@@ -106,10 +94,7 @@ final class PendingEntryTable {
         changes.put(row.logIndex(), new Change(Optional.empty(), Optional.of(row)));
     }
 
-    /**
-     * Returns a mutable copy of a log entry's existing row. The copy is written to the store with the batch of log
-     * entries that is being applied.
-     */
+    /** Returns a copy of an existing row, which is written to the store with the batch that is being applied. */
     PendingEntryRow mutableRow(long logIndex) {
         return changeOf(logIndex).after.orElseThrow();
     }

@@ -28,10 +28,7 @@ final class PendingIndexScan {
         this.visitor = visitor;
     }
 
-    /**
-     * Visits the messages of one index (by due time, or by arrival time) in order, starting at {@code from} and ending
-     * before {@code toMillis}, until the visitor returns false.
-     */
+    /** Visits the messages of a time index in [from, toMillis) in order, until the visitor returns false. */
     static void run(StateStore store, byte index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan scan = new PendingIndexScan(from, visitor);
         long firstOfEntry = PendingMessage.ticket(PendingMessage.logIndexOf(from.ticket()), 0);

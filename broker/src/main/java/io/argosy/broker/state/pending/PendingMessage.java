@@ -39,10 +39,7 @@ public record PendingMessage(
 
     private static final byte VERSION = 1;
 
-    /**
-     * The version of the stored row layout in which the sender's user name, with a two-byte length, precedes the
-     * message bytes.
-     */
+    /** The row layout in which the sender's user name, with a two-byte length, precedes the message bytes. */
     private static final byte VERSION_WITH_USER = 2;
 
     private static final int PAYLOAD_POSITION = 22;
@@ -79,24 +76,17 @@ public record PendingMessage(
         }
     }
 
-    /**
-     * Returns the permanent ID (ticket) of a delayed or transactional message, given the log entry that stored it and
-     * its position in that entry.
-     */
+    /** Returns a pending message's permanent ID (ticket), given its log entry and its position in that entry. */
     public static long ticket(long logIndex, int ordinal) {
         return logIndex << 16 | ordinal;
     }
 
-    /**
-     * Returns the log index of the entry that stored the delayed or transactional message with the given ID (ticket).
-     */
+    /** Returns the index of the log entry that stored the ticket's message. */
     public static long logIndexOf(long ticket) {
         return ticket >>> 16;
     }
 
-    /**
-     * Returns the position, within its log entry, of the delayed or transactional message with the given ID (ticket).
-     */
+    /** Returns the position of the ticket's message within its log entry. */
     static int ordinalOf(long ticket) {
         return (int) (ticket & 0xffff);
     }
@@ -109,10 +99,7 @@ public record PendingMessage(
         return ordinalOf(ticket);
     }
 
-    /**
-     * Returns whether the message still waits to be enqueued and this object lacks its bytes.
-     * {@link PendingMessageReader} can then read the bytes from the Raft log.
-     */
+    /** Returns whether the message is still pending and lacks its bytes; see {@link PendingMessageReader}. */
     public boolean isPayloadInLog() {
         return isPending() && !bytes.hasRemaining();
     }

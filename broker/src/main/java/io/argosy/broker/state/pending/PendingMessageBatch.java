@@ -59,18 +59,12 @@ public interface PendingMessageBatch {
     /** Returns one serialized apache.rocketmq.v2.Message, which may be a view of the payload. */
     ByteBuffer message(int ordinal);
 
-    /**
-     * Returns the log entry's command if it stores the messages in the batch format of the Argosy client; empty if they
-     * are individually encoded.
-     */
+    /** Returns the entry's command if it holds a compact batch; empty if the messages are individually encoded. */
     default Optional<StorePendingBatch> compactCommand() {
         return Optional.empty();
     }
 
-    /**
-     * Returns the messages in the batch format of the Argosy client, if the log entry stores them that way; empty if
-     * they are individually encoded.
-     */
+    /** Returns the entry's compact batch; empty if the messages are individually encoded. */
     default Optional<CompactBatch> asCompactBatch() {
         return compactCommand().map(StorePendingBatch::batch);
     }

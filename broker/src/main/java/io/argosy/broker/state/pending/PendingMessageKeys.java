@@ -39,18 +39,12 @@ final class PendingMessageKeys {
         return ByteBuffer.allocate(9).put(ENTRY_PREFIX).putLong(logIndex).array();
     }
 
-    /**
-     * Returns the key that marks a log entry as holding a delayed or transactional message that is still waiting. A
-     * marked entry must not be deleted from the log.
-     */
+    /** Returns the key that marks a log entry as holding a pending message. Such an entry must not be trimmed. */
     static byte[] inLogKey(long logIndex) {
         return ByteBuffer.allocate(9).put(IN_LOG_PREFIX).putLong(logIndex).array();
     }
 
-    /**
-     * Returns the 8-byte number that follows a key's prefix. Depending on the kind of key, it is the ID of a delayed or
-     * transactional message, or a log index.
-     */
+    /** Returns the 8-byte number that follows the key's prefix. */
     static long ticketOrLogIndexOf(byte[] key) {
         return ByteBuffer.wrap(key).getLong(1);
     }
@@ -63,10 +57,7 @@ final class PendingMessageKeys {
                 .array();
     }
 
-    /**
-     * Returns the time index key for a log entry's delayed or transactional messages as a whole. The entry's first
-     * message may also have a key of its own, with the same time. An extra byte keeps the two keys distinct.
-     */
+    /** Returns a whole entry's time index key. An extra byte keeps it distinct from its first message's key. */
     static byte[] entryIndexKey(byte index, long timeMillis, long logIndex) {
         return Arrays.copyOf(indexKey(index, timeMillis, PendingMessage.ticket(logIndex, 0)), INDEX_KEY_BYTES + 1);
     }

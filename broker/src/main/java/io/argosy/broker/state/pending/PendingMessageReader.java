@@ -12,10 +12,7 @@ import java.util.Optional;
  */
 public final class PendingMessageReader {
 
-    /**
-     * The maximum size of the cache of log entries. Callers request one message at a time and alternate between many
-     * entries, so each entry would otherwise be read many times.
-     */
+    /** Entries are cached because callers request one message at a time and alternate between many entries. */
     private static final long CACHE_BYTES_MAX = 16 << 20;
 
     /** The estimated heap overhead of each cached log entry, in addition to the overhead per message. */

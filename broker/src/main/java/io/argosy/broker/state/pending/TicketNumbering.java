@@ -16,10 +16,7 @@ import java.util.OptionalLong;
  */
 public record TicketNumbering(List<Skip> skips) {
 
-    /**
-     * The numbering of a broker group that was never restored from a backup: clients see the stored message IDs
-     * unchanged.
-     */
+    /** The numbering of a broker group that was never restored from a backup: clients see the stored tickets. */
     public static final TicketNumbering UNCHANGED = new TicketNumbering(List.of());
 
     /**
@@ -50,10 +47,7 @@ public record TicketNumbering(List<Skip> skips) {
         return ticket + PendingMessage.ticket(shift, 0);
     }
 
-    /**
-     * Converts the ID (ticket) by which a client knows a delayed or transactional message into the stored ID. Returns
-     * empty if a restore from a backup has discarded the log entry that the ID refers to.
-     */
+    /** Converts a client's ticket to the stored one; empty if a restore from a backup has discarded its entry. */
     public OptionalLong fromClientTicket(long clientTicket) {
         long ticket = clientTicket;
         for (Skip skip : skips) {

@@ -42,10 +42,7 @@ import java.util.function.ToIntFunction;
  */
 public final class CompactBatchApplier implements CommandApplier {
 
-    /**
-     * How long a producer's latest batch is remembered for deduplication, measured by the timestamps of log entries.
-     * This exceeds the retry period of any producer.
-     */
+    /** How long a producer's latest batch is remembered, in log time. Exceeds any producer's retry period. */
     public static final long DEDUP_WINDOW_MILLIS = 600_000;
 
     /** The maximum number of producer and queue pairs remembered for deduplication; about 70 bytes each. */
@@ -57,10 +54,7 @@ public final class CompactBatchApplier implements CommandApplier {
      */
     private static final int ENTRY_ROWS_MAX = 1 << 17;
 
-    /**
-     * The value that is remembered in place of an offset for a rejected batch, so that retries are rejected too. A
-     * batch is rejected if its ordering keys hash to another queue.
-     */
+    /** The offset recorded for a batch whose ordering keys hash to another queue, so retries are rejected too. */
     private static final long WRONG_QUEUE_OFFSET = -1;
 
     private final TopicTable topics;
@@ -217,10 +211,7 @@ public final class CompactBatchApplier implements CommandApplier {
         return new PublishOutcome.Stored(base);
     }
 
-    /**
-     * Returns the row of the deduplication table that holds the latest batch of this batch's producer and queue;
-     * negative if there is none.
-     */
+    /** Returns the deduplication row for the batch's producer and queue; negative if there is none. */
     private int sequenceRowOf(CompactBatch batch) {
         return batch.producerId() == 0
                 ? -1
@@ -237,10 +228,7 @@ public final class CompactBatchApplier implements CommandApplier {
                 : new PublishOutcome.Superseded();
     }
 
-    /**
-     * Returns whether the batch's message ids are newer than all ids recorded for its producer and queue, in which case
-     * it cannot be a duplicate. The comparison allows the counter in the ids to wrap around.
-     */
+    /** A batch with ids newer than all recorded in the row cannot be a duplicate. The id counter may wrap. */
     private boolean hasNewerMessageIds(CompactBatch batch, int row) {
         long known = producers.sequences().messageIdCounter(row);
         return known != ID_UNKNOWN && batch.messageIdCounter() - (int) known > 0;

@@ -103,10 +103,7 @@ public final class ConsecutiveMessageRange {
         return target.array();
     }
 
-    /**
-     * Encodes the range for one batch of a log entry that holds batches for several queues. To begin a row, the range
-     * needs {@link #withBytesBefore}.
-     */
+    /** Encodes one batch of a multi-queue entry. To begin a row, the range needs {@link #withBytesBefore}. */
     static byte[] encodeMultiQueuePart(
             long logIndex, int firstOrdinal, int count, long timestampMillis, TagHashes tags, int sizeBytes) {
         byte[] value = encode(logIndex, firstOrdinal, count, timestampMillis, tags, TagHashes.NONE, sizeBytes, 0);
@@ -252,9 +249,7 @@ public final class ConsecutiveMessageRange {
         return hash(encodedRow[1] & 0xf, TAGS_POSITION, i);
     }
 
-    /**
-     * Returns the hash of the FIFO message group (ordering key) of the i-th message in this range, or 0 if it has none.
-     */
+    /** Returns the message group hash of the i-th message in this range, or 0 if it has none. */
     public int groupHash(int i) {
         int tags = hashCount(encodedRow[1] & 0xf, (char) CHAR.get(encodedRow, 12));
         return hash(encodedRow[1] >> 4, TAGS_POSITION + 4 * tags, i);

@@ -40,10 +40,7 @@ final class DedupKeyIterator {
         return new DedupKeyIterator(batch, batch.topicId(), 0, batch.count(), batch.messagesPosition());
     }
 
-    /**
-     * Splits an atomic send, which publishes one batch across several queues, by target queue. Returns one iterator per
-     * queue, over the deduplication keys of the messages for that queue.
-     */
+    /** Returns one iterator per target queue of an atomic send. */
     static List<DedupKeyIterator> of(PublishBatch batch, List<QueueTarget> places) {
         List<DedupKeyIterator> all = new ArrayList<>(places.size());
         int first = 0;

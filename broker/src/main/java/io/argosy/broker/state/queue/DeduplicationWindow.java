@@ -17,10 +17,7 @@ final class DeduplicationWindow {
     private static final int RECORDS_PER_CHUNK = 1 << CHUNK_BITS;
     private static final int HASH_TABLE_SIZE_MIN = 1 << 8;
 
-    /**
-     * The bit mask at which the sequence numbers of remembered message ids wrap around. A hash table slot stores such a
-     * number plus one, because 0 marks a free slot. The mask keeps that sum from overflowing to 0.
-     */
+    /** A slot stores a record number plus one, as 0 means free. The mask keeps that sum from overflowing to 0. */
     private static final int RECORD_NUMBER_MASK = 0x7fff_ffff;
 
     private static final Chunk NO_CHUNK = new Chunk(0);
@@ -48,7 +45,6 @@ final class DeduplicationWindow {
         this.idsMax = idsMax;
     }
 
-    /** Returns a new, empty window with the same limits. */
     DeduplicationWindow emptyCopy() {
         return new DeduplicationWindow(windowMillis, idsMax);
     }
@@ -60,10 +56,7 @@ final class DeduplicationWindow {
         }
     }
 
-    /**
-     * Returns whether a message id with this 128-bit hash was published recently. If so, {@link #foundQueueId} and
-     * {@link #foundOffset} return the original message's location.
-     */
+    /** Looks up a 128-bit id hash. On a hit, {@link #foundQueueId} and {@link #foundOffset} locate the original. */
     boolean find(long high, long low) {
         int mask = hashTable.length - 1;
         for (int slot = (int) low & mask; hashTable[slot] != 0; slot = (slot + 1) & mask) {
@@ -87,10 +80,7 @@ final class DeduplicationWindow {
         return foundOffset;
     }
 
-    /**
-     * Remembers the hash of a new message id, with the message's queue and offset. Call {@link #finishLogEntry} after adding
-     * all ids of a log entry.
-     */
+    /** Remembers a new message id's hash. Call {@link #finishLogEntry} after adding all ids of a log entry. */
     void add(long high, long low, int queueId, long offset) {
         int record = (firstRecord + recordCount) & RECORD_NUMBER_MASK;
         int at = record & (RECORDS_PER_CHUNK - 1);
@@ -130,10 +120,7 @@ final class DeduplicationWindow {
         return recordCount;
     }
 
-    /**
-     * Returns the number of log entries whose message ids have been evicted since startup. Entries are evicted in log
-     * order.
-     */
+    /** Returns the number of log entries evicted since startup. Entries are evicted in log order. */
     long evictedEntries() {
         return evictedEntries;
     }
@@ -220,10 +207,7 @@ final class DeduplicationWindow {
         hashTable[slot] = record + 1;
     }
 
-    /**
-     * Removes a message id record from the linear-probing hash table. Later records are shifted back into the freed
-     * slot, so that lookups still find them.
-     */
+    /** Shifts later records back into the freed slot, so that linear probing still finds them. */
     private void removeFromTable(int record, long low) {
         int mask = hashTable.length - 1;
         int gap = (int) low & mask;

@@ -59,16 +59,10 @@ final class ProducerSequenceStore {
     /** The store writes that have accumulated while the current batch of log entries is applied, in order. */
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.PRODUCERS);
 
-    /**
-     * The stored row that is being built for the multi-queue log entry that is being applied. It holds the
-     * deduplication data of all batches in that entry.
-     */
+    /** The row being built for the current multi-queue entry, with the deduplication data of all its batches. */
     private ByteBuffer entryRow = ByteBuffer.allocate(1024);
 
-    /**
-     * Loads the persisted deduplication rows into the given empty table. They are loaded in log order, so that they are
-     * later evicted in the same order as on other replicas.
-     */
+    /** Loads the rows into the empty table in log order, so that all replicas evict them in the same order. */
     ProducerSequenceStore(StateStore store, ProducerSequenceTable sequences, int entryRowsMax) {
         this.sequences = sequences;
         this.entryRowsMax = entryRowsMax;
@@ -157,10 +151,7 @@ final class ProducerSequenceStore {
         evictOldRows(timeMillis);
     }
 
-    /**
-     * Records one batch of a multi-queue log entry as its producer's latest for its queue, for deduplication. Call
-     * {@link #finishLogEntry} after the entry's last batch.
-     */
+    /** Records the batch as its producer's latest for its queue. Call {@link #finishLogEntry} after the last. */
     void recordMultiQueueBatch(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, logIndex);
         if (entryRow.remaining() < ENTRY_HEADER_BYTES + ENTRY_BATCH_BYTES) {

@@ -55,7 +55,6 @@ final class ProducerSequenceTable {
         this.rowsMax = rowsMax;
     }
 
-    /** Returns a new, empty table with the same limits. */
     ProducerSequenceTable emptyCopy() {
         return new ProducerSequenceTable(dedupWindowMillis, rowsMax);
     }
@@ -118,9 +117,7 @@ final class ProducerSequenceTable {
         return oldestRow;
     }
 
-    /**
-     * Inserts or updates the row for a producer and queue, makes it the last to be evicted, and returns its row number.
-     */
+    /** Inserts or updates a row, makes it the last to be evicted, and returns its number. */
     int put(long producer, int topicId, int queueId, long sequence, long idCounter, long baseOffset, long timeMillis) {
         int row = find(producer, topicId, queueId);
         if (row == NONE) {

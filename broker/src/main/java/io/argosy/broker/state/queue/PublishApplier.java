@@ -44,15 +44,11 @@ public final class PublishApplier implements CommandApplier {
     /** The deduplication window: how long a message id is remembered, measured by the timestamps of log entries. */
     public static final long DEDUP_WINDOW_MILLIS = 60_000;
 
-    /** The maximum number of recent message ids that are remembered to detect duplicates. */
     static final int DEDUP_IDS_MAX = 4_000_000;
 
     private static final byte[] DEDUP_LOW_WATERMARK_KEY = "recent-ids-floor".getBytes(StandardCharsets.US_ASCII);
     private static final byte LAYOUT_VERSION = 1;
-    /**
-     * The value that the deduplication state stores in place of a queue id for delayed and transactional messages,
-     * which are not in a queue yet.
-     */
+    /** Stands in for the queue id of a pending message in the deduplication state. */
     private static final int PENDING_QUEUE_ID = -1;
 
     private static final long DEDUP_KEY_RANGE_MILLIS = 1000;
@@ -208,10 +204,7 @@ public final class PublishApplier implements CommandApplier {
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
-    /**
-     * Deduplicates and stores delayed or transactional messages. They have no queue offsets yet, so the result contains
-     * their IDs instead.
-     */
+    /** Deduplicates and stores pending messages. The result has their tickets, as they have no offsets yet. */
     private PublishOutcome storePending(StorePendingMessages command, long logIndex, long entryTimeMillis) {
         PublishBatch batch = command.messages();
         long base = PendingMessage.ticket(logIndex, 0);
@@ -286,10 +279,7 @@ public final class PublishApplier implements CommandApplier {
     /** The queue and offset of a message within its topic. */
     public record MessageLocation(int queueId, long offset) {}
 
-    /**
-     * Detects a retried atomic send (one batch for several queues). Returns the queue and offset of each of its
-     * messages that was already stored recently.
-     */
+    /** Detects a retried atomic send, and returns the location of each message that was recently stored. */
     public List<MessageLocation> findStoredLocations(
             PublishBatch batch, List<QueueTarget> places, long entryTimeMillis) {
         dedupWindow.expire(entryTimeMillis);
@@ -342,10 +332,7 @@ public final class PublishApplier implements CommandApplier {
         return slots;
     }
 
-    /**
-     * Writes the header that precedes one log entry's message id hashes in the persisted deduplication row, and returns
-     * the header's position. {@link #endDedupBlock} later fills in the header's message counts.
-     */
+    /** Writes the header of an entry's id hashes and returns its position. {@link #endDedupBlock} adds counts. */
     private int beginDedupBlock(long logIndex, int count, int queueId, long base, long timeMillis) {
         int needed = 1 + DEDUP_BLOCK_HEADER_BYTES + 16 * count;
         if (newMessageIdHashes.remaining() < needed) {

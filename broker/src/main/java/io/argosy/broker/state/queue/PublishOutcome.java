@@ -6,10 +6,7 @@ package io.argosy.broker.state.queue;
  */
 public sealed interface PublishOutcome {
 
-    /**
-     * Returns the queue offset of the message at the given position in the log entry. For a duplicate, returns the
-     * offset of the original message.
-     */
+    /** Returns the message's queue offset; for a duplicate, the offset of the original. */
     default long offset(int ordinal) {
         throw new IllegalStateException("nothing was stored");
     }

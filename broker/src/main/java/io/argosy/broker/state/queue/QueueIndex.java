@@ -73,10 +73,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private LongBinaryOperator trimLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
 
-    /**
-     * The boundary up to which retention has deleted messages, as the applier thread sees it. Readers use {@link #trim}
-     * instead, which is updated later, once all messages below the boundary have become visible.
-     */
+    /** The applier thread's view. Readers use {@link #trim}, which follows once all messages below are visible. */
     private TrimPoint appliedTrim;
 
     private LongPredicate expirySuspended = millis -> false;
@@ -285,10 +282,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return locate(topicId, queueId, offset, messagesMax, Integer.MAX_VALUE);
     }
 
-    /**
-     * Locates messages as {@link #locate(int, int, long, int)} does, but returns at most {@code rangesMax} message
-     * ranges.
-     */
+    /** Like {@link #locate(int, int, long, int)}, but returns at most {@code rangesMax} message ranges. */
     public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax, int rangesMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
@@ -315,9 +309,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return ranges;
     }
 
-    /**
-     * Returns the offset of the first message stored at or after the given time; {@link #maxOffset} if there is none.
-     */
+    /** Returns the offset of the first message stored at or after the time; {@link #maxOffset} if there is none. */
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
@@ -351,10 +343,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 : storeTimeMillisAt(topicId, queueId, newest);
     }
 
-    /**
-     * Returns the queue offset of the message at the given position in a log entry; empty if the message was never
-     * appended to this queue or has been deleted.
-     */
+    /** Returns the offset of a log entry's message; empty if it was deleted or never appended to this queue. */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         long end = maxOffset(topicId, queueId);
         long from = reader.search(
@@ -373,9 +362,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return OptionalLong.empty();
     }
 
-    /**
-     * Returns the offset of the first message stored at or after the log index; {@link #maxOffset} if there is none.
-     */
+    /** Returns the offset of the first message stored at or after the log index, or else {@link #maxOffset}. */
     public long firstOffsetFromLogIndex(int topicId, int queueId, long logIndex) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
@@ -389,10 +376,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return reader.search(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
     }
 
-    /**
-     * Returns the log location of the retained messages just before the offset, as one range that ends at the offset;
-     * empty if there are none.
-     */
+    /** Returns the range of retained messages that ends at the offset; empty if there are none. */
     public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
         return reader.lastRangeBelow(topicId, queueId, offset)
@@ -489,10 +473,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         });
     }
 
-    /**
-     * Returns the oldest store time that is within the topic's retention, as of the given trim (deletion of old
-     * messages).
-     */
+    /** Returns the oldest store time that is within the topic's retention, as of the given trim. */
     private long retainedSinceMillis(int topicId, TrimPoint point) {
         return topics.topicIncludingDeleted(topicId)
                 .map(topic -> expiryFloors.retainedSince(topic, point.timeMillis))
@@ -556,10 +537,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return base;
     }
 
-    /**
-     * Appends one batch of a log entry that holds batches for several queues, and returns the batch's first offset.
-     * Call {@link #finishLogEntry} after the entry's last batch.
-     */
+    /** Appends one batch and returns its first offset. Call {@link #finishLogEntry} after the entry's last. */
     long appendMultiQueuePart(
             TopicView topic,
             int queueId,
@@ -779,10 +757,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return known == null ? newOffsets(topic) : known;
     }
 
-    /**
-     * Creates the offset cache of a topic. It is synchronized because readers also call it, for topics that the applier
-     * has not touched since startup.
-     */
+    /** Synchronized because readers also call it, for topics that the applier has not touched since startup. */
     private synchronized TopicOffsets newOffsets(TopicView topic) {
         @Nullable TopicOffsets[] cache = byTopicId;
         if (topic.topicId() >= cache.length) {
@@ -800,10 +775,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return known;
     }
 
-    /**
-     * Enlarges a topic's offset cache after queues were added. Readers may safely keep using the old cache, because it
-     * holds only values that are also in the store.
-     */
+    /** Enlarges the offset cache. Readers may keep using the old one, whose values are all in the store too. */
     private synchronized void onQueuesAdded(TopicView topic) {
         @Nullable TopicOffsets[] cache = byTopicId;
         TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;

@@ -30,10 +30,7 @@ final class QueueIndexCleaner {
      */
     private static final int SINGLE_KEY_DELETES_MAX = 16;
 
-    /**
-     * The maximum number of live index keys that a cleanup scan steps over to reach the next queue. Beyond this number,
-     * a new RocksDB seek is cheaper than stepping.
-     */
+    /** Beyond this many live keys, a RocksDB seek to the next queue is cheaper than stepping. */
     private static final int SKIPPED_KEYS_MAX = 8;
 
     /** The length of the key prefix that holds the topic id and queue id. */
@@ -50,20 +47,14 @@ final class QueueIndexCleaner {
     private final TrimPredicate isTrimmed;
     /** The queue index key at which the current cleanup pass continues; empty if no pass is in progress. */
     private Optional<byte[]> resumeKey = Optional.empty();
-    /**
-     * Whether another cleanup pass over all queues is needed, because retention deleted more messages during the
-     * current pass.
-     */
+    /** Whether retention deleted more messages during the current pass. */
     private boolean anotherPassDue;
 
     QueueIndexCleaner(TrimPredicate isTrimmed) {
         this.isTrimmed = isTrimmed;
     }
 
-    /**
-     * Schedules a cleanup pass over all queues, after retention has deleted messages. A pass in progress is finished
-     * rather than restarted, so that the queues at the end of the key order are not starved.
-     */
+    /** A pass in progress is finished rather than restarted, so that the last queues are not starved. */
     void schedulePass() {
         anotherPassDue = resumeKey.isPresent();
         resumeKey = resumeKey.or(() -> Optional.of(FIRST_KEY));
@@ -130,10 +121,7 @@ final class QueueIndexCleaner {
      */
     private final class QueueVisit implements BiPredicate<byte[], byte[]> {
 
-        /**
-         * The index keys to delete. The last key seen is left out, because it may be the queue's last key, which must
-         * be kept.
-         */
+        /** Excludes the last key seen, because it may be the queue's last key, which must be kept. */
         private final List<byte[]> keysToDelete = new ArrayList<>();
 
         private byte @Nullable [] newestKey;

@@ -43,10 +43,7 @@ final class QueueIndexWriteBuffer {
      *     messages
      */
     record Limits(int rowBytes, long journalBytes, int openRowsMax) {
-        /**
-         * The default limits, which allow 21 index records ({@link ConsecutiveMessageRange}s) per row, and about
-         * 550,000 records in the whole buffer.
-         */
+        /** Allows 21 {@link ConsecutiveMessageRange}s per row, and about 550,000 in the whole buffer. */
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
 
@@ -222,10 +219,7 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /**
-     * Writes the queue's buffered index row, if any, to the store. Call this before a log entry adds a later row for
-     * the queue directly to the store.
-     */
+    /** Writes the queue's buffered row, if any. Call this before adding a later row directly to the store. */
     void close(int topicId, int queueId, long logIndex) {
         OpenRow queue = openRowsByQueue.get(queueKey(topicId, queueId));
         if (queue != null && queue.isOpen()) {
@@ -235,10 +229,7 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /**
-     * Writes the log entry's changes to the recovery journal, then flushes the oldest buffered rows until the buffer is
-     * within its limits.
-     */
+    /** Journals the entry's changes, then flushes the oldest rows until the buffer is within its limits. */
     void finishLogEntry(int topicId, long logIndex) {
         if (journalRecords.position() == 0) {
             return;
@@ -279,10 +270,7 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    /**
-     * Makes the changes to the buffered index rows visible to readers. Rows that have left the buffer must already be
-     * in the store.
-     */
+    /** Rows that have left the buffer must already be in the store. */
     void publishToReaders() {
         for (OpenRow queue : dirtyRows) {
             queue.publishToReaders();
@@ -340,10 +328,7 @@ final class QueueIndexWriteBuffer {
         opened.clear();
     }
 
-    /**
-     * Combines a topic id and a queue id into a map key. Multiplying by an odd constant keeps the keys distinct, and
-     * reduces hash collisions between the queues of different topics.
-     */
+    /** Multiplying by an odd constant keeps the keys distinct, and reduces hash collisions between topics. */
     private static Long queueKey(int topicId, int queueId) {
         return (topicId * 0x9e3779b1L) << 32 | queueId;
     }

@@ -5,10 +5,7 @@ package io.argosy.broker.state.queue;
  */
 public interface QueueOffsetRanges {
 
-    /**
-     * Returns the lowest readable offset. It equals {@link #maxOffset} for an empty queue, and is 0 for an unknown
-     * queue.
-     */
+    /** Returns the lowest readable offset: {@link #maxOffset} for an empty queue, and 0 for an unknown queue. */
     long minOffset(int topicId, int queueId);
 
     /** Returns the offset after the last readable message; 0 for an unknown queue. */

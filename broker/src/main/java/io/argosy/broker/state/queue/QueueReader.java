@@ -101,10 +101,7 @@ public final class QueueReader {
             this.bytesMax = bytesMax;
         }
 
-        /**
-         * Continues the read with the given log entries, which were just read from disk, and with cached entries. If an
-         * entry is in neither, starts an asynchronous disk read that calls this method again.
-         */
+        /** Uses the fetched and cached entries. A miss starts an asynchronous disk read that calls this again. */
         CompletableFuture<List<StoredMessage>> continueRead(List<LogEntry> fetched) {
             while (nextIndex < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
                 ConsecutiveMessageRange range = ranges.get(nextIndex);

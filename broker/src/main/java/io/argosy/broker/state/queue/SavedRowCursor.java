@@ -30,10 +30,7 @@ public final class SavedRowCursor {
         this.readBytes = readBytes;
     }
 
-    /**
-     * Returns the row that holds the range; empty if the range is not saved. Ask for ranges in offset order. May block
-     * on disk I/O.
-     */
+    /** Returns the range's row; empty if it is not saved. Ask in offset order. May block on disk I/O. */
     public Optional<SavedRow> rowOf(ConsecutiveMessageRange range) {
         for (; nextIndex < rows.size(); nextIndex++) {
             if (rows.get(nextIndex).contains(topicId, queueId, range.baseOffset())) {

@@ -11,10 +11,7 @@ import java.nio.ByteBuffer;
 @FunctionalInterface
 public interface TagHashes {
 
-    /**
-     * The instance for a log entry in which every message's hash is 0. Callers compare with it by identity, to avoid
-     * checking each message.
-     */
+    /** Every hash is 0. Callers compare with this instance by identity, to avoid checking each message. */
     TagHashes NONE = ordinal -> 0;
 
     /** Computes the hash of each message's FIFO message group (ordering key) in a batch. */

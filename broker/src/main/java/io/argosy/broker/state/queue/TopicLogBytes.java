@@ -51,7 +51,6 @@ final class TopicLogBytes {
         int topicCount;
         long firstIndex;
         long lastIndex;
-        /** Whether the next write must store this row. */
         boolean dirty;
 
         Row(long number, boolean isSection, int topicsMax, long firstIndex, long lastIndex) {

@@ -14,10 +14,7 @@ final class TopicOffsets {
     /** The number of neighboring queues whose new minimum offsets are read with one scan. */
     static final int QUEUES_PER_BLOCK = 64;
 
-    /**
-     * For each queue, the offset after the last message that readers can see; {@link #UNKNOWN} until it is first
-     * needed.
-     */
+    /** Per queue, the offset after the last message that readers can see; {@link #UNKNOWN} until first needed. */
     final AtomicLongArray visibleEndOffsets;
 
     /** For each queue, the total size of the messages below {@link #visibleEndOffsets}; known whenever that offset is. */
@@ -25,10 +22,7 @@ final class TopicOffsets {
 
     final AtomicLong appendedBytes = new AtomicLong();
 
-    /**
-     * For each queue, the cached minimum offset. If retention has deleted messages since the value was computed, it
-     * is only a lower bound; {@code minOffsetGeneration} detects that case.
-     */
+    /** Per queue. Only a lower bound after a later deletion, which {@code minOffsetGeneration} detects. */
     final AtomicLongArray minOffsets;
 
     final AtomicLongArray minOffsetGeneration;
@@ -39,10 +33,7 @@ final class TopicOffsets {
     /** For each queue, a message that is or was the first retained one; null if none is known. */
     final AtomicReferenceArray<@Nullable MessagePosition> firstMessages;
 
-    /**
-     * The offset after the last applied message, including messages that readers cannot see yet; applier thread
-     * only. Invariant: {@code nextOffsets >= visibleEndOffsets}.
-     */
+    /** Includes messages not yet visible: {@code nextOffsets >= visibleEndOffsets}. Applier thread only. */
     final long[] nextOffsets;
 
     /** For each queue, the total size of the messages below {@link #nextOffsets}; valid whenever that offset is known. */
@@ -51,12 +42,7 @@ final class TopicOffsets {
     /** For each queue, whether the batch of log entries that is being applied has appended to it. */
     final boolean[] dirty;
 
-    /**
-     * Creates the offset cache for a topic with the given number of queues.
-     *
-     * @param end 0 if every queue is empty, or {@link #UNKNOWN} to load each end from the store on
-     *     first use
-     */
+    /** {@code end} is 0 if every queue is empty, or {@link #UNKNOWN} to load each end on first use. */
     TopicOffsets(int queueCount, long end) {
         visibleEndOffsets = new AtomicLongArray(queueCount);
         minOffsets = new AtomicLongArray(queueCount);
@@ -74,10 +60,7 @@ final class TopicOffsets {
         }
     }
 
-    /**
-     * Returns a copy of these cached offsets with room for more queues. Applier thread only. Concurrent updates by
-     * other threads may be lost, which is harmless because those values can be reloaded from the store.
-     */
+    /** Applier thread only. Losing concurrent updates is harmless, because they can be reloaded from the store. */
     TopicOffsets resizedCopy(int queueCount) {
         TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
         for (int i = 0; i < nextOffsets.length; i++) {

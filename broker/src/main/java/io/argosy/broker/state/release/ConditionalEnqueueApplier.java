@@ -92,10 +92,7 @@ public record ConditionalEnqueueApplier(
         return Outcome.DONE;
     }
 
-    /**
-     * Applies an atomic send, which publishes to several queues and acknowledges input messages. All preconditions are
-     * checked before any state changes, so it takes effect entirely or not at all.
-     */
+    /** Checks all preconditions before changing any state, so that the send takes effect entirely or not at all. */
     private AtomicSendResult applyAtomicSend(
             ConditionalEnqueue.AtomicSend together, PublishBatch batch, LogEntry entry, long entryTimeMillis) {
         List<MessageLocation> before = publishApplier.findStoredLocations(batch, together.targets(), entryTimeMillis);

@@ -60,10 +60,7 @@ public final class RestoreApplier implements CommandApplier {
         return tickets;
     }
 
-    /**
-     * Returns whether deletion by age is suspended at the given time, as it is for a while after a restore from a
-     * backup. This covers both messages and soft-deleted resources.
-     */
+    /** Returns whether messages and soft-deleted resources are exempt from expiry, as shortly after a restore. */
     public boolean suspendsExpiry(long millis) {
         return millis < expiryResumesMillis;
     }

@@ -20,10 +20,7 @@ import java.util.stream.Stream;
  * locally. Any thread may call it.
  */
 public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups) {
-    /**
-     * An upper bound on the size of one page of settings that is sent to another broker group. A page covers at most
-     * 2,000 topics and consumer groups, whose settings take less than 4 KiB each.
-     */
+    /** A page covers at most 2,000 topics and consumer groups, whose settings take less than 4 KiB each. */
     public static final int PAGE_BYTES_MAX = 8 << 20;
 
     static final int PAGE_SIZE = 2000;
@@ -99,10 +96,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 : Optional.empty();
     }
 
-    /**
-     * Returns whether all replicas of this broker group support the given settings. The settings come from another
-     * broker group, which may run a newer version.
-     */
+    /** Returns whether all replicas support these settings, whose source broker group may run a newer version. */
     public boolean isSupported(Command copy) {
         return !(copy instanceof ConfigureConsumerGroup group)
                 || group.settings().ackTimeout().isEmpty()

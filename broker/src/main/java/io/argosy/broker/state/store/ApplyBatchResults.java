@@ -12,10 +12,7 @@ final class ApplyBatchResults {
     private final List<Object> results = new ArrayList<>();
     private long firstIndex;
 
-    /**
-     * Starts collecting results for a new batch of log entries that begins at the given log index, and discards the
-     * previous batch's results.
-     */
+    /** Discards the previous batch's results. */
     void startBatch(long firstIndex) {
         results.clear();
         this.firstIndex = firstIndex;

@@ -49,10 +49,7 @@ public final class BrokerStateMachine implements StateMachine {
 
     private boolean batchEnded;
     private final ApplyBatchResults results = new ApplyBatchResults();
-    /**
-     * The store changes from the latest batch of log entries, until they are written. If the disk is full, they are
-     * kept so that the write can be retried.
-     */
+    /** The unwritten changes of the latest batch. Kept for a retry if the disk is full. */
     private Optional<StateStore.Batch> pendingBatch = Optional.empty();
 
     private volatile boolean diskFull;
@@ -119,10 +116,7 @@ public final class BrokerStateMachine implements StateMachine {
         return store.durableAppliedIndex();
     }
 
-    /**
-     * Returns the time of the latest applied entry in epoch milliseconds, which never decreases. Any thread may call
-     * it.
-     */
+    /** Returns the latest applied entry's time in epoch milliseconds, which never decreases. Thread-safe. */
     public long entryTimeMillis() {
         return entryTimeMillis;
     }
@@ -282,10 +276,7 @@ public final class BrokerStateMachine implements StateMachine {
         return type.cast(results.of(logIndex));
     }
 
-    /**
-     * Registers a listener that is called on the applier thread with each batch of applied log entries, once their
-     * effects are visible to readers.
-     */
+    /** Registers a listener that gets each applied batch on the applier thread, once its effects are visible. */
     public void onApplied(Consumer<List<LogEntry>> listener) {
         applyListeners.add(listener);
     }

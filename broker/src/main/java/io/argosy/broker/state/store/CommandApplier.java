@@ -18,10 +18,7 @@ public interface CommandApplier {
 
     Set<Command.Kind> kinds();
 
-    /**
-     * Discards the in-memory state and reloads it, after the store was restored from a snapshot. Never called while a
-     * batch of log entries is being applied.
-     */
+    /** Reloads the in-memory state after a snapshot was restored. Never called while a batch is being applied. */
     void reload(StateStore store);
 
     /**
@@ -43,15 +40,9 @@ public interface CommandApplier {
         return false;
     }
 
-    /**
-     * Adds the in-memory changes to the store's write batch. Called once per batch of log entries, after
-     * {@link #applyInMemory} has been called for each of them.
-     */
+    /** Adds the in-memory changes to the write batch, once {@link #applyInMemory} has run for all its entries. */
     void writeChanges(StateStore.Batch batch);
 
-    /**
-     * Makes the changes of a batch of log entries visible and wakes waiting readers, once the changes are in the store.
-     * The proposers of the entries get their results after this.
-     */
+    /** Makes a batch's stored changes visible and wakes waiting readers, before proposers get their results. */
     default void publishChanges() {}
 }

@@ -69,7 +69,6 @@ public final class RocksStateStore implements StateStore {
 
     private static final byte[] APPLIED_INDEX_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
 
-    /** The recovery advice that is appended to an error message about corruption that cannot be repaired. */
     private static final String RECOVERY_ADVICE =
             "It cannot be rebuilt from the log or from another replica: restore the data directory"
                     + " from a backup, or start with an empty one";
@@ -77,17 +76,11 @@ public final class RocksStateStore implements StateStore {
     private static final int BLOOM_BITS = 10;
     private static final int OPEN_FILES_MAX = 256;
 
-    /**
-     * The target time for RocksDB to finish its outstanding compactions, from which the compaction rate limit is
-     * computed. Small backlogs finish sooner, because the rate limit has a minimum.
-     */
+    /** The rate limit aims to finish pending compactions in this time. Its minimum makes small backlogs faster. */
     private static final int COMPACTION_SECONDS = 10;
 
     private static final long COMPACTION_BYTES_PER_SECOND_MIN = 4 << 20;
-    /**
-     * The RocksDB write rate limit while a memtable is being flushed. It is very high because RocksDB shares one limit
-     * between flushes and compactions, and a writer may be waiting for the flush.
-     */
+    /** The limit during a memtable flush, which a writer may wait for. Flushes and compactions share one limit. */
     private static final long UNTHROTTLED_BYTES_PER_SECOND = 1 << 30;
 
     private static final int COMPACTION_REFILL_MICROS = 10_000;
@@ -96,10 +89,7 @@ public final class RocksStateStore implements StateStore {
 
     private static final long DELAYED_WRITE_BYTES_PER_SECOND = 16 << 20;
 
-    /**
-     * The size of the block cache for saved messages. They are read once and in order, so they would only evict more
-     * useful blocks from the main cache.
-     */
+    /** Saved messages are read once and in order, so in the main cache they would only evict more useful blocks. */
     private static final long SAVED_MESSAGES_CACHE_BYTES = 8 << 20;
 
     /** The block size for saved messages. Large blocks keep the index of a table file at about 50 KiB. */
@@ -358,10 +348,7 @@ public final class RocksStateStore implements StateStore {
         };
     }
 
-    /**
-     * Returns whether the error means a full disk. RocksDB keeps the unwritten data, and retries by itself within
-     * seconds once space is free.
-     */
+    /** On a full disk, RocksDB keeps the unwritten data, and retries within seconds once space is free. */
     private static boolean isFullDisk(RocksDBException e) {
         return e.getStatus() != null && e.getStatus().getSubCode() == Status.SubCode.NoSpace;
     }
@@ -375,10 +362,7 @@ public final class RocksStateStore implements StateStore {
         return isFullDisk(e) ? new DiskFullException(message) : new IOException(message, e);
     }
 
-    /**
-     * Converts a RocksDB error into the exception to throw. Corruption also stops the replica, because no file can be
-     * trusted; the next start rebuilds the state.
-     */
+    /** Corruption also stops the replica, because no file can be trusted; the next start rebuilds the state. */
     private RuntimeException toStoreException(String what, RocksDBException e) {
         if (isFullDisk(e)) {
             return new NoSpaceException(what + ": " + e.getMessage());
@@ -570,7 +554,6 @@ public final class RocksStateStore implements StateStore {
                 Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_SECONDS));
     }
 
-    /** Returns the current rate limit of flushes and compactions. */
     long rateLimitBytesPerSecond() {
         guard.enter();
         try {

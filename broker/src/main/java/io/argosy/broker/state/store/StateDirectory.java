@@ -68,10 +68,7 @@ final class StateDirectory {
         }
     }
 
-    /**
-     * Durably records that the state store's files are corrupt, so that the next start moves them aside and rebuilds
-     * the state. Any thread may call it.
-     */
+    /** Durably marks the files, so that the next start moves them aside and rebuilds the state. Thread-safe. */
     synchronized void recordCorruption(String what) throws IOException {
         try (FileChannel channel =
                 FileChannel.open(corruptionMarker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -81,7 +78,6 @@ final class StateDirectory {
         sync(parent);
     }
 
-    /** Returns the description of the corruption that a previous process recorded; empty if there is none. */
     Optional<String> recordedCorruption() throws IOException {
         return Files.exists(corruptionMarker) ? Optional.of(Files.readString(corruptionMarker)) : Optional.empty();
     }
@@ -119,10 +115,7 @@ final class StateDirectory {
         Files.delete(directory);
     }
 
-    /**
-     * Replaces the directory's files with those of a snapshot. The old database must be closed. Open the new one
-     * afterwards, and then call {@link #onReplaced}.
-     */
+    /** Installs a snapshot. Close the old database first; then open the new one and call {@link #onReplaced}. */
     void replaceBy(Path source) throws IOException {
         if (!Files.exists(restoreMarker)) {
             Files.createFile(restoreMarker);
@@ -158,10 +151,7 @@ final class StateDirectory {
         }
     }
 
-    /**
-     * Brings one file of a snapshot into the state directory. An immutable RocksDB table file is hard-linked. Any other
-     * file is copied, so that later writes cannot change the snapshot.
-     */
+    /** Hard-links an immutable table file. Copies any other, so that later writes cannot change the snapshot. */
     private static void linkOrCopy(Path from, Path to) throws IOException {
         if (name(from).endsWith(".sst") || name(from).endsWith(".blob")) {
             try {

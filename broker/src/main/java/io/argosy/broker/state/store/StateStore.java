@@ -73,10 +73,7 @@ public interface StateStore extends AutoCloseable {
      */
     void flush();
 
-    /**
-     * Returns the index of the last Raft log entry whose changes have been written to this store, whether or not they
-     * are flushed.
-     */
+    /** Returns the index of the last log entry written to this store, whether or not it is flushed. */
     long appliedIndex();
 
     /** Returns the applied index of the state that would survive a crash now. */
@@ -110,10 +107,7 @@ public interface StateStore extends AutoCloseable {
         return Optional.empty();
     }
 
-    /**
-     * Closes the store. Running scans are aborted at their next row, and other calls in progress are allowed to finish
-     * first.
-     */
+    /** Closes the store. Running scans abort at their next row, and other running calls finish first. */
     @Override
     void close();
 

@@ -23,10 +23,7 @@ public final class BrokerGroupLifecycle {
     private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);
     private static final SetBrokerGroupStage INITIAL_STAGE = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
 
-    /**
-     * The time until all clients learn that a broker group has started or stopped draining. Clients refresh their
-     * routes every 30 s. The extra 5 s let the other brokers, which also serve routes, learn of the change.
-     */
+    /** Clients refresh routes every 30 s. The extra 5 s let other brokers, which also serve routes, catch up. */
     private static final long ROUTE_PROPAGATION_MILLIS = Duration.ofSeconds(35).toMillis();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -41,18 +38,12 @@ public final class BrokerGroupLifecycle {
         return lastChange.stage();
     }
 
-    /**
-     * Returns the time by which all clients will have learned of the broker group's current stage (serving, draining or
-     * removed), in epoch milliseconds. Clients learn of it when they refresh their routes.
-     */
+    /** Returns when all clients' routes will show the broker group's current stage, in epoch milliseconds. */
     public long routePropagationEndMillis() {
         return lastChange.timestampMillis() + ROUTE_PROPAGATION_MILLIS;
     }
 
-    /**
-     * Registers an action that runs whenever the broker group changes between serving, draining and removed. It runs on
-     * the applier thread, after {@link TopicCatalog#version} has increased.
-     */
+    /** Runs the action on the applier thread at each stage change, after {@link TopicCatalog#version} has risen. */
     public void onChange(Runnable action) {
         listeners.add(action);
     }
@@ -65,10 +56,7 @@ public final class BrokerGroupLifecycle {
         changed = !lastChange.equals(before);
     }
 
-    /**
-     * Moves the broker group to the command's lifecycle stage if that transition is allowed, and returns whether the
-     * stage changed.
-     */
+    /** Moves to the command's stage if that transition is allowed, and returns whether the stage changed. */
     boolean changeStage(SetBrokerGroupStage command, long logIndex) {
         boolean mayGo = current() == BrokerGroupStage.LEAVING && logIndex == command.emptyAtIndex() + 1;
         if (current() == BrokerGroupStage.GONE

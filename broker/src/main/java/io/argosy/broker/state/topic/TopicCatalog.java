@@ -32,10 +32,7 @@ public interface TopicCatalog {
      */
     long version();
 
-    /**
-     * Returns whether the broker group is serving, being drained or removed. A change of this stage increases
-     * {@link #version}, but is not reported to the listeners for topic changes.
-     */
+    /** Returns the stage. A change increases {@link #version}, but is not reported to topic change listeners. */
     default BrokerGroupStage brokerGroupStage() {
         return BrokerGroupStage.SERVING;
     }

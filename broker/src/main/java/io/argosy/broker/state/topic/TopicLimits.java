@@ -9,10 +9,7 @@ public final class TopicLimits {
 
     public static final int QUEUES_MIN = 1;
     public static final int QUEUES_MAX = CreateTopic.QUEUE_COUNT_MAX;
-    /**
-     * The shortest retention that a topic may have. Expired messages are only deleted periodically, so a shorter
-     * retention could not be enforced.
-     */
+    /** Expired messages are only deleted periodically, so a shorter retention could not be enforced. */
     public static final Duration RETENTION_MIN = Duration.ofMinutes(1);
 
     public static final Duration RETENTION_MAX = Duration.ofDays(3660);

@@ -445,10 +445,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         pendingChanges.add(new Change.Created(topic, ++appliedVersion));
     }
 
-    /**
-     * Makes room for more queues under the broker group's queue limit, by permanently deleting the oldest soft-deleted
-     * topics. Returns false and deletes nothing if that cannot free enough.
-     */
+    /** Purges the oldest soft-deleted topics. Returns false and purges nothing if that cannot free enough. */
     private boolean tryFreeQueueCapacity(int more) {
         long excess = totalQueueCount + more - BROKER_GROUP_QUEUES_MAX;
         if (excess > 0
@@ -545,7 +542,6 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return new TopicCommandOutcome.Deleted(topic);
     }
 
-    /** Deletes the topic permanently. */
     private void purge(TopicView topic) {
         removeFromDeleted(topic);
         byId[topic.topicId()] = null;

@@ -58,18 +58,12 @@ public record TopicView(
         return whenFull == FullLogPolicy.REFUSE && !isDeleted();
     }
 
-    /**
-     * Returns the retention in effect at the given time. After the retention is shortened, the previous retention still
-     * applies for a grace period.
-     */
+    /** Returns the retention at that time. After it is shortened, the old one applies for a grace period. */
     public Duration retentionAt(long millis) {
         return millis < oldRetention.untilMillis() ? oldRetention.retention() : retention;
     }
 
-    /**
-     * Returns the grace period that the topic has after the given settings change. A grace period is the time for which
-     * the previous, longer retention still applies after the retention was shortened.
-     */
+    /** Returns the grace period in which the previous, longer retention still applies after the change. */
     RetentionGracePeriod oldRetentionAfter(TopicSettings change, long entryTimeMillis) {
         Duration wanted = change.retention().orElse(retention);
         Duration counts = retentionAt(entryTimeMillis);
